@@ -105,8 +105,7 @@ func (a applyAdapter) noVote() bool {
 	return a.config.Load().Cluster != nil && (a.members.LacksVote() || view != nil && view.Worker())
 }
 
-// cluster lists the nodes that take part in an apply: the gossip peers, and members on version 0.3 that have
-// no session with this node.
+// cluster lists the nodes that take part in an apply.
 func (a applyAdapter) cluster() (c apply.Cluster) {
 	if a.config.Load().Cluster == nil {
 		return c
@@ -122,11 +121,6 @@ func (a applyAdapter) cluster() (c apply.Cluster) {
 					Confined: p.Confined,
 				})
 			}
-		}
-	}
-	for _, m := range a.members.Status().Members {
-		if a.members.Outside(m.Name) {
-			c.Peers = append(c.Peers, apply.Peer{Name: m.Name, Vote: m.Vote, Reachable: true, Assumed: true})
 		}
 	}
 	return c

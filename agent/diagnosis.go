@@ -200,8 +200,5 @@ func (d *diagnosis) HeartbeatLost(r history.Run) bool {
 		return false
 	}
 	shared := !r.Local && r.AloneSince.IsZero()
-	if !shared || time.Since(r.StartedAt) < firstBeat || d.dispatcher.Reaches(r.Node) {
-		return false
-	}
-	return !mayRunLegacy(r.Node, view, d.replicator)
+	return shared && time.Since(r.StartedAt) >= firstBeat && !d.dispatcher.Reaches(r.Node)
 }

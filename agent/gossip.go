@@ -2,8 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +11,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/confine"
-	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -30,7 +27,6 @@ type gossipBackend struct {
 	settings    *store.Settings
 	members     *roster.Node
 	guard       *confine.Guard
-	node        func() string // returns the name of this node
 	summarizer  *summarizer
 	handingOver atomic.Bool
 }
@@ -92,7 +88,7 @@ func (b *gossipBackend) RemoveNode(ctx context.Context, node string, force bool)
 }
 
 func (b *gossipBackend) Replication() (replication.Network, replication.Board) {
-	return peer.WithNonVoters(b, b.members, b.node), nil
+	return b, nil
 }
 
 // AwaitPage returns false, because gossip has no Board.
@@ -160,7 +156,7 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	b.readiness.Attach(m.SetLacks)
 	return &gossipBackend{
 		Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster,
-		guard: b.guard, node: b.node, summarizer: jobs,
+		guard: b.guard, summarizer: jobs,
 	}, nil
 }
 
@@ -209,16 +205,6 @@ func (b *gossipBackend) FindConfined(node string) (replication.Peer, bool) {
 
 func replicationPeer(m gossip.Member) replication.Peer {
 	return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining, Bystander: m.Bystander}
-}
-
-// Ask sends a request to a peer. It returns replication.ErrSilent if the peer does not support history
-// replication.
-func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
-	answer, err := b.Manager.Ask(ctx, process, body)
-	if errors.Is(err, gossip.ErrUnsupported) {
-		return nil, replication.ErrSilent
-	}
-	return answer, err
 }
 
 // jobNames returns the names of the configured jobs. The result is nil only if cfg is nil.

@@ -11,8 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 var nextWeek = time.Now().UTC().Add(7 * 24 * time.Hour).Truncate(time.Second)
@@ -46,29 +44,4 @@ func TestInvalidPlannedPeriodsAreRefused(t *testing.T) {
 	periods, err := a.client.PlannedPeriods(t.Context())
 	require.NoError(t, err)
 	assert.Empty(t, periods, "planned periods")
-}
-
-func TestPlanningIsRefusedWhileANodeIsOlder(t *testing.T) {
-	testutil.Long(t, "a node describes itself after five seconds")
-	t.Parallel()
-	agents := startCluster(t, 3, "jobs: [{name: backup, schedule: manual, command: exit 0}]", "")
-	awaitLeader(t, agents)
-	period := api.PlannedPeriod{Kind: api.PlannedPause, Job: "backup", From: api.At(nextWeek), Until: api.At(nextWeek.Add(time.Hour))}
-	var err error
-	testutil.Await(t, "a plan among new nodes", func() bool {
-		_, err = agents[0].client.PlanPeriod(t.Context(), period)
-		return err == nil
-	})
-
-	cluster, err := agents[1].client.Cluster(t.Context())
-	require.NoError(t, err)
-	require.NoError(t, agents[1].history.SetAnnotation(history.Annotation{Kind: history.SelfReportKind, Node: cluster.NodeName, Data: []byte("{}")})) // as in 0.9
-	testutil.Await(t, "the refusal", func() bool {
-		_, err = agents[0].client.PlanPeriod(t.Context(), period)
-		return err != nil
-	})
-	assert.Equal(t, http.StatusConflict, api.StatusOf(err), "status")
-	assert.ErrorContains(t, err, "would ignore a planned pause: "+cluster.NodeName+";")
-	_, err = agents[0].client.WithdrawPeriod(t.Context(), period)
-	assert.NoError(t, err, "withdrawing should remain possible")
 }

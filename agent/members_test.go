@@ -47,7 +47,7 @@ func (x *contractRun) members() {
 	ask(a, "GET /cluster/invitations", "", 200, `[{"name":"c"`)
 	ask(a, "POST /cluster/revoke", `{"name": "c"}`, 200, "{}")
 	ask(a, "POST /cluster/revoke", `{"name": "c"}`, 409, "no invitation")
-	ask(a, "POST /cluster/invite", `{"name": "c", "worker": true}`, 409, "b does not answer")
+	ask(a, "POST /cluster/invite", `{"name": "c", "worker": true}`, 200, `"token"`)
 	pair := startVoterAndWaiter(x.t, contractJobs)
 	ask(pair[0], "POST /cluster/demote", `{"name": "a"}`, 409, "only node with a vote")
 	ask(pair[0], "POST /cluster/demote", `{"name": "b"}`, 200, `"role":"worker"`)

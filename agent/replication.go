@@ -7,7 +7,6 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/notifier"
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -18,7 +17,6 @@ import (
 type replicatorConfig struct {
 	storage    storage
 	dispatcher *scheduler.Dispatcher
-	members    *roster.Node
 	events     *httpapi.Events
 	losses     *notifier.LossReporter
 	alarms     *alarm.Watcher
@@ -54,9 +52,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 			p := peerOf(c.view(), process)
 			return p != nil && !p.Worker
 		},
-		Removed: func(node string) bool {
-			return scheduler.GivenUp(c.view(), node) && !c.members.Outside(node)
-		},
+		Removed:      func(node string) bool { return scheduler.GivenUp(c.view(), node) },
 		GivenUpAfter: func(run *history.Run) time.Duration { return c.dispatcher.GivenUpAfter(run) },
 		Seen: func() *history.Seen {
 			return &history.Seen{

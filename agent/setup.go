@@ -83,7 +83,7 @@ func (a *Agent) wireCluster() {
 	a.preflight = &readiness.Preflight{Obstacle: a.opts.obstacle}
 	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{
-		storage: a.storage, dispatcher: a.dispatcher, members: members, events: a.events, losses: a.losses,
+		storage: a.storage, dispatcher: a.dispatcher, events: a.events, losses: a.losses,
 		alarms: a.alarms, view: a.coordination.View, answer: a.answerPeer,
 	})
 
@@ -97,7 +97,7 @@ func (a *Agent) wireCluster() {
 		Name: a.node, Config: a.config.Load, Cluster: a.coordination, Replicator: a.replicator,
 		Dispatcher: a.dispatcher, History: a.history, Stored: a.stored,
 	}
-	a.peers = &peer.Client{Node: local, Members: members}
+	a.peers = &peer.Client{Node: local}
 	a.applied = apply.New(applyAdapter{
 		base: a.base, members: members, settings: a.membership.settings, peers: a.peers,
 		view: a.coordination.View, reload: a.reloadFor,

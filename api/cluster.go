@@ -131,7 +131,8 @@ type Peer struct {
 	// DiffersFor is the approximate number of seconds for which the peer's jobs have differed from this
 	// node's.
 	DiffersFor int `json:"differs_for,omitempty"`
-	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.
+	// OlderVersion is set if the agent refuses the peer, because the peer is older than the previous release. The peer
+	// counts as unreachable until it is upgraded.
 	OlderVersion bool `json:"older_version,omitempty"`
 	// Clock is the peer's offset from this node's clock; absent if its version does not report it.
 	Clock *Clock `json:"clock,omitempty"`

@@ -107,7 +107,7 @@ func (p *Peer) addTestimony(voter *Peer, m Member) {
 		p.InstanceID = m.InstanceID
 		p.Holder = m.Holder
 		p.Tags = m.Tags
-		p.Impaired, p.OnlySlow = m.Impaired, m.OnlySlow
+		p.Impaired, p.Slow = m.Impaired, m.Slow
 		p.NoSharedJobs = m.NoSharedJobs
 		p.Readiness = m.Readiness
 	}

@@ -61,12 +61,3 @@ func TestSlowNodesOwnJobsLast(t *testing.T) {
 		}
 	}
 }
-
-// Nodes before version 0.10 read only Member.Impaired, and must choose the same owners.
-func TestSlowNodeReportsThatItIsImpaired(t *testing.T) {
-	for _, diskFails := range []bool{false, true} {
-		own := NewView(State{NodeName: "a", Slow: true, Impaired: diskFails}).Report(nil).Members[0]
-		assert.True(t, own.Impaired, "a slow node should be impaired")
-		assert.Equal(t, !diskFails, own.OnlySlow, "OnlySlow if the disk fails: %t", diskFails)
-	}
-}

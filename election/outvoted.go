@@ -21,7 +21,7 @@ func (v *View) Outvoted() bool {
 		return l.Fresh && l.Holder != "" && !l.Own
 	}
 	return !v.Quorate() && slices.ContainsFunc(v.Voters(), func(p Peer) bool {
-		hasOtherJobs := p.Status.Fresh() && !p.Older && p.JobSetID != v.JobSetID()
+		hasOtherJobs := p.Status.Fresh() && p.JobSetID != v.JobSetID()
 		return hasOtherJobs && v.PeerIsQuorate(&p)
 	})
 }

@@ -34,16 +34,16 @@ func avoiding(nodes, some []string) []string {
 	return others
 }
 
-// impairedNames lists the nodes that are known to be impaired. A node's own report overrides what other nodes
+// impairedNames lists the nodes that are known to be impaired or slow. A node's own report overrides what other nodes
 // report about it.
 func (s *State) impairedNames() []string {
 	impaired := make(names, len(s.Peers))
 	impaired[s.NodeName] = s.Impaired || s.Slow
 	for i := range s.Peers {
 		if p := &s.Peers[i]; p.Status.Fresh() && p.NodeName != s.NodeName {
-			impaired[p.NodeName] = p.Impaired
+			impaired[p.NodeName] = p.Impaired || p.Slow
 			for _, m := range p.members() {
-				if !m.Impaired {
+				if !m.Impaired && !m.Slow {
 					continue
 				}
 				if _, known := impaired[m.NodeName]; !known {

@@ -43,8 +43,8 @@ type Member struct {
 	InstanceID string
 	Agreed     bool // the reporter lists this node as agreed
 	Stopping   bool // this node announced to the reporter that it is stopping
-	Impaired   bool // State.Impaired or State.Slow, so that nodes before version 0.10 avoid a slow node too
-	OnlySlow   bool // Impaired is set only because of State.Slow
+	Impaired   bool // see State.Impaired
+	Slow       bool // see State.Slow; not set together with Impaired
 	Tags       []string
 	Holder     uint64 // see State.Holder
 	Readiness  Readiness
@@ -55,17 +55,18 @@ type Member struct {
 // Peer is one configured peer as this node sees it. The zero values of the reported fields mean "not
 // reported".
 type Peer struct {
-	Host       string // as configured, host:port
-	Status     Status
-	NodeName   string   // "" until first contact
-	InstanceID string   // 32 hex digits; kept when an exchange fails
-	Holder     uint64   // kept when an exchange fails; see State.Holder
-	Tags       []string // kept when an exchange fails
-	JobSetID   string
-	Legacy
+	Host           string // as configured, host:port
+	Status         Status
+	NodeName       string   // "" until first contact
+	InstanceID     string   // 32 hex digits; kept when an exchange fails
+	Holder         uint64   // kept when an exchange fails; see State.Holder
+	Tags           []string // kept when an exchange fails
+	JobSetID       string
 	MismatchStreak int       // consecutive scheduled rounds with a different job-set id
 	LastSeen       time.Time // zero until first contact
 	LastError      string    // "" after a success
+	// TooOld is set if the peer is unreachable because this node refuses its version.
+	TooOld bool
 	// Other is set if a different process has ever answered at this address. If the address now leads to the
 	// local process, it is assumed to be resolving incorrectly for a while, and still counts toward ClaimSize.
 	Other bool
@@ -87,7 +88,7 @@ type Peer struct {
 	DeclaredElectLeader *bool        // nil if not reported
 	Stopping            bool
 	Impaired            bool // see Member
-	OnlySlow            bool // see Member
+	Slow                bool // see Member
 	NoSharedJobs        bool // see Member
 	Readiness           Readiness
 	Lacks               Lacks
@@ -140,10 +141,9 @@ type Self struct {
 // Report is what one node sends to another in an exchange, already bounded and checked by the decoder.
 // Zero values mean "not reported".
 type Report struct {
-	NodeName   string
-	InstanceID string
-	JobSetID   string
-	Legacy
+	NodeName       string
+	InstanceID     string
+	JobSetID       string
 	Size           int
 	Policy         Distribution
 	ElectLeader    *bool
@@ -161,6 +161,7 @@ type Failure struct {
 	// Untrusted is set if the certificate or its host name did not verify, or the peer refused ours. Otherwise
 	// the peer was not reached.
 	Untrusted bool
+	TooOld    bool   // see Peer
 	Text      string // human-readable
 }
 
@@ -190,7 +191,6 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Tags:                r.own().Tags,
 		Holder:              r.own().Holder,
 		JobSetID:            r.JobSetID,
-		Legacy:              r.Legacy,
 		MismatchStreak:      streak,
 		LastSeen:            o.At,
 		Other:               row.Other || status != StatusSelf,
@@ -202,7 +202,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		DeclaredElectLeader: r.ElectLeader,
 		Stopping:            r.Stopping,
 		Impaired:            r.own().Impaired,
-		OnlySlow:            r.own().OnlySlow,
+		Slow:                r.own().Slow,
 		NoSharedJobs:        r.NoSharedJobs(),
 		Readiness:           r.own().Readiness,
 		Lacks:               r.Lacks,
@@ -240,13 +240,14 @@ func fail(row Peer, f Failure) Peer {
 	if row.LastError == "" {
 		row.LastError = "no answer" // "" would read as success
 	}
+	row.TooOld = f.TooOld
 	row.Members = nil
 	row.MutualAgreeing = nil
 	row.QuorateVouched = nil
 	row.Readiness = Readiness{}
 	row.Lacks = nil
 	row.Skew = nil
-	row.Impaired, row.OnlySlow = false, false
+	row.Impaired, row.Slow = false, false
 	switch {
 	case row.Status == StatusSelf:
 		// The host still refers to this process, even if it is unreachable.
@@ -267,7 +268,7 @@ func classify(streak int, self Self, o Observation) (Status, int) {
 		}
 		return StatusConflict, streak
 	}
-	if !r.Compatible() || Scheme(r.JobSetID) != Scheme(self.JobSetID) {
+	if Scheme(r.JobSetID) != Scheme(self.JobSetID) {
 		return StatusDrifted, streak
 	}
 	if r.JobSetID == self.JobSetID {

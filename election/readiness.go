@@ -20,10 +20,8 @@ const maxUnreadyShown = 5
 type Lacks map[string]string
 
 // Readiness says which jobs a node cannot start, so that the election can prefer other nodes as their owners. It is a
-// compact form of the node's Lacks, with hashes instead of job names and without the reasons. Nodes older than version
-// 0.5 do not report it, so their Readiness is the zero value.
+// compact form of the node's Lacks, with hashes instead of job names and without the reasons.
 type Readiness struct {
-	Reported  bool
 	Unready   string // digests of the names of jobs, separated by spaces
 	Truncated bool   // there are more such jobs
 }
@@ -37,7 +35,7 @@ func (s *State) SetLacks(all Lacks) {
 		s.Lacks[job] = all[job]
 		digests = append(digests, digestOf(job))
 	}
-	s.Readiness = Readiness{Reported: true, Unready: strings.Join(digests, " "), Truncated: len(jobs) > MaxLacks}
+	s.Readiness = Readiness{Unready: strings.Join(digests, " "), Truncated: len(jobs) > MaxLacks}
 }
 
 // digestOf returns a hash of a job name, at most six characters long. A collision only makes all nodes prefer
@@ -57,18 +55,11 @@ func (r Readiness) lists(digest string) bool {
 }
 
 // lackingNodes returns the Readiness of the nodes that cannot start some job. A node's own report overrides
-// what other nodes report about it. The result is empty if any node is too old to report Readiness, because
-// that node ignores readiness and all nodes must choose the same owners.
+// what other nodes report about it.
 func (s *State) lackingNodes() map[string]Readiness {
-	if !s.Readiness.Reported {
-		return nil
-	}
 	nodes := make(map[string]Readiness)
 	for i := range s.Peers {
 		for _, m := range s.Peers[i].members() {
-			if !m.Readiness.Reported {
-				return nil
-			}
 			if m.Readiness.Unready != "" {
 				nodes[m.NodeName] = m.Readiness
 			}

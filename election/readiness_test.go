@@ -107,24 +107,3 @@ func TestOneReadyNodeOwnsAJobOverAnyLinks(t *testing.T) {
 		}
 	})
 }
-
-// An older node with a majority may own jobs, so all other such nodes must choose as it does.
-func TestReadinessIsIgnoredBesideAnOlderNode(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		reach := drawLinks(t)
-		_, setLacks := drawUnready(t, len(reach))
-		older := rapid.IntRange(0, len(reach)-1).Draw(t, "older")
-		views := settle(t, reach, drawDistribution(t), func(node int, s *State) {
-			if node != older {
-				setLacks(node, s)
-			}
-		})
-		for _, v := range views {
-			got := Decide(Leader, true, v.For("j", anyNode), "j")
-			want := Decide(Leader, true, v.Among(anyNode), "j")
-			if views[older].Quorate() && got != want {
-				t.Errorf("%s decides %+v, want %+v", v.NodeName(), got, want)
-			}
-		}
-	})
-}

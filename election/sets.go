@@ -361,7 +361,7 @@ func (v *View) Report(ranReboot []string) Report {
 	members := make([]Member, 1, len(s.Peers)+1)
 	members[0] = Member{
 		NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping,
-		Impaired: s.Impaired || s.Slow, OnlySlow: s.Slow && !s.Impaired,
+		Impaired: s.Impaired, Slow: s.Slow && !s.Impaired,
 		Tags: s.Tags, Holder: s.Holder, NoSharedJobs: s.Worker && s.NoSharedJobs, Readiness: s.Readiness,
 	}
 	for i := range s.Peers {
@@ -371,7 +371,7 @@ func (v *View) Report(ranReboot []string) Report {
 		}
 		members = append(members, Member{
 			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed,
-			Stopping: p.Stopping, Impaired: p.Impaired, OnlySlow: p.OnlySlow,
+			Stopping: p.Stopping, Impaired: p.Impaired, Slow: p.Slow,
 			Tags: p.Tags, Holder: p.Holder, NoSharedJobs: p.NoSharedJobs, Readiness: p.Readiness,
 		})
 	}

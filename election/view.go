@@ -107,7 +107,7 @@ type View struct {
 	state State
 
 	tags     map[string][]string // by node name
-	impaired []string            // sorted; see Member.Impaired
+	impaired []string            // sorted; includes the slow nodes
 	selector Selector            // the selector passed to Among
 	poolKey  string              // the key passed to Pool
 

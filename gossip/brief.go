@@ -22,11 +22,12 @@ import (
 // brief is the information that a voter sends to a confined worker in addition to the voter's state.
 type brief struct {
 	Scope
-	// PoolPeers are the other workers of the Pool. They are sent only to versions before 0.9; see poolList.
-	PoolPeers []election.IndirectWorker `json:"rivals,omitempty"`
+	// poolPeers are the other workers in the poolList. The worker fills them in.
+	poolPeers []election.IndirectWorker
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
-	// Shortlisted is set if the poolList has only the workers that matter. Removed is then Scope.RemovedHolders.
+	// Shortlisted is set if the worker has a Pool, of which the poolList has only the workers that matter. Removed is
+	// then Scope.RemovedHolders.
 	Shortlisted bool     `json:"shortlisted,omitempty"`
 	Removed     []string `json:"removed,omitempty"`
 	// Bystander is set if the worker is not on the shortlist itself; see setBystander.
@@ -46,7 +47,7 @@ func (b briefing) equalsApartFromPool(other briefing) bool {
 	return other.pool != nil && reflect.DeepEqual(b.state, other.state) && b.brief.equals(&other.brief)
 }
 
-// equals compares the fields that are sent to current versions.
+// equals compares the fields that are sent to the worker.
 func (b *brief) equals(other *brief) bool {
 	sameLists := slices.Equal(b.Keys, other.Keys) && slices.Equal(b.Removed, other.Removed)
 	return sameLists && b.RosterHint == other.RosterHint && b.Shortlisted == other.Shortlisted && b.Bystander == other.Bystander
@@ -63,16 +64,11 @@ type briefer struct {
 	voters  string                // describes the voters, for brief.RosterHint
 
 	mu    sync.Mutex
-	pools map[poolKey]*poolList
-}
-
-type poolKey struct {
-	pool        *Pool
-	shortlisted bool
+	pools map[*Pool]*poolList
 }
 
 func newBriefer(state wireState, pinned *Pinned) *briefer {
-	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[poolKey]*poolList)}
+	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[*Pool]*poolList)}
 	b.state.Members = nil
 	b.state.Lacks = nil
 	for _, member := range state.Members {
@@ -115,11 +111,11 @@ func (m *Manager) currentBriefer(contest *Contest) *briefer {
 func (m *Manager) briefingOver(s *session) briefing {
 	c := s.checkpoint
 	scope := c.guard.Scope(c.worker)
-	return m.currentBriefer(scope.Contest).briefingFor(c.worker, scope, s.takesShortlist)
+	return m.currentBriefer(scope.Contest).briefingFor(c.worker, scope)
 }
 
 // briefingFor reduces the state of this voter to the nodes and jobs that concern a confined worker.
-func (b *briefer) briefingFor(worker string, scope Scope, takesShortlist bool) briefing {
+func (b *briefer) briefingFor(worker string, scope Scope) briefing {
 	state := b.state
 	if own, reachable := b.workers[worker]; reachable {
 		state.Members = append(slices.Clip(state.Members), own)
@@ -128,31 +124,23 @@ func (b *briefer) briefingFor(worker string, scope Scope, takesShortlist bool) b
 	state.RebootHolders = holdersOf(state.RanRebootJobs, state.RebootHolders)
 
 	hint := checksum(fmt.Append(nil, b.voters, b.pinned.Confined[worker]))
-	own := brief{Scope: scope, RosterHint: hint}
-	shortlisted := takesShortlist && scope.Contest != nil
-	if shortlisted {
-		own.Shortlisted, own.Removed = true, scope.RemovedHolders
-	}
-	hasNoOwnedJobs := takesShortlist && len(scope.Keys) == 0
-	own.Bystander = (shortlisted || hasNoOwnedJobs) && !b.listed[worker]
-	return briefing{state, own, b.listOf(poolKey{scope.Pool, shortlisted})}
+	own := brief{Scope: scope, RosterHint: hint, Shortlisted: scope.Contest != nil, Removed: scope.RemovedHolders}
+	hasNoOwnedJobs := len(scope.Keys) == 0
+	own.Bystander = (own.Shortlisted || hasNoOwnedJobs) && !b.listed[worker]
+	return briefing{state, own, b.listOf(scope.Pool)}
 }
 
-// listOf returns what this voter knows about the workers of a pool, which may be nil.
-func (b *briefer) listOf(key poolKey) *poolList {
-	if key.pool == nil {
+// listOf returns what this voter knows about the shortlisted workers of a pool, which may be nil.
+func (b *briefer) listOf(pool *Pool) *poolList {
+	if pool == nil {
 		return emptyPoolList
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.pools[key] == nil {
-		workers := key.pool.Workers
-		if key.shortlisted {
-			workers = slices.DeleteFunc(slices.Clone(workers), b.omits)
-		}
-		b.pools[key] = newPoolList(workers, b.workers)
+	if b.pools[pool] == nil {
+		b.pools[pool] = newPoolList(slices.DeleteFunc(slices.Clone(pool.Workers), b.omits), b.workers)
 	}
-	return b.pools[key]
+	return b.pools[pool]
 }
 
 // omits reports whether a worker is left out of shortlists. Ordinary workers are few, and are always listed.
@@ -166,17 +154,12 @@ func checksum(data []byte) string {
 // answerState answers a request of typeState.
 func (m *Manager) answerState(s *session, q *request) *response {
 	if s.checkpoint == nil {
-		r := &response{State: m.publisher.stateJSON(false, inlineLimit(s))}
+		r := &response{State: m.publisher.stateJSON(false, 0)}
 		return r.unlessKnown(q.Known)
 	}
 	b, before := m.fetchBriefing(s)
 	if r := m.replica; r != nil && !slices.Equal(before.brief.Keys, b.brief.Keys) {
 		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers the states of the worker's new jobs.
-	}
-	if q.Pool == "" {
-		r := b.legacyAnswer(s.checkpoint.worker)
-		s.checkpoint.charge(r) // Building the answer takes time, even if the worker already has it.
-		return r.unlessKnown(q.Known)
 	}
 
 	state, err := b.state.encode()
@@ -255,7 +238,7 @@ func (l *link) withBrief(s state, poolChanges json.RawMessage) (state, error) {
 
 	s.brief = new(*l.lastState.Brief)
 	poolPeers, reachable := pool.peersOf(l.m.cfg.NodeName)
-	s.brief.PoolPeers = slices.Concat(s.brief.PoolPeers, poolPeers)
+	s.brief.poolPeers = poolPeers
 	s.report.Members = append(s.report.Members, validMembers(reachable)...)
 	return s, nil
 }
@@ -356,7 +339,7 @@ func (t *table) indirectWorkers() []election.IndirectWorker {
 		if r.brief == nil || !r.peer.Status.Fresh() {
 			continue
 		}
-		for _, peer := range r.brief.PoolPeers {
+		for _, peer := range r.brief.poolPeers {
 			if !known[peer.Name] {
 				known[peer.Name] = true
 				poolPeers = append(poolPeers, peer)

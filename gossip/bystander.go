@@ -12,7 +12,7 @@ import (
 // their links send few pings, skip most scheduled exchanges, and always have the longer timeouts. Changes are still
 // announced at once.
 //
-// Each voter decides for its own link, and tells the worker in the brief. Versions before 0.10 never treat a link this way.
+// Each voter decides for its own link, and tells the worker in the brief.
 const (
 	bystanderPingEvery = 15 * time.Second
 	bystanderIdleLimit = 20 * time.Second // as confinedIdleLimit

@@ -170,7 +170,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 		clock    func(*yamux.Stream)
 		measured bool
 	}{
-		"an older version":  {nil, false},
+		"a closed stream":   {nil, false},
 		"no answer":         {func(s *yamux.Stream) { _, _ = io.Copy(io.Discard, s) }, false},
 		"half an answer":    {raw(1, 2, 3), false},
 		"back in time":      {absurd(2e18, 1e18), false},
@@ -190,8 +190,8 @@ func TestClocksOfOddPeers(t *testing.T) {
 			c := rogueCluster(t)
 			asked := make(chan struct{}, 100)
 			as := manners{
-				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`)), nil),
+				hello:  helloOf(NewInstanceID()),
+				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`), nil),
 			}
 			if test.clock != nil {
 				as.clock = func(s *yamux.Stream) {

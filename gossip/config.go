@@ -69,7 +69,7 @@ type Config struct {
 	Summaries func() map[string]api.JobSummary
 
 	// Serve answers the requests that other nodes send with Manager.Ask. instance identifies the sender. It must return
-	// within about a second. If it is nil, such requests fail with ErrUnsupported.
+	// within about a second. If it is nil, such requests fail.
 	Serve func(instance string, body json.RawMessage) (json.RawMessage, error)
 	// Met is called after the first exchange on each new session, even if the peer's process is the same as before. A
 	// confined worker also calls it when a voter changes the worker's jobs. It must not block, and may be nil.

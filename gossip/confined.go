@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
@@ -139,6 +140,11 @@ func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
 		return errors.New("this node does not have that confined worker in its list of peers")
 	}
 	theirs, err := l.greet(conn, link.hello())
+	if errors.Is(err, errTooOld) {
+		notify.Send(link.refusedTooOld) // The link logs the refusal once, instead of once for each attempt.
+		conn.Close()
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -178,6 +184,9 @@ func (l *link) awaitArrivals(ctx context.Context) {
 			l.endRound()
 		case <-overdue:
 			l.m.table.fail(l.row, failureOf(errNotArrived), false)
+		case <-l.refusedTooOld:
+			overdue = time.After(arrivalWait)
+			l.m.table.fail(l.row, failureOf(errTooOld), false)
 		case a := <-l.arrivals:
 			overdue = nil
 			err := l.serveArrival(ctx, a)

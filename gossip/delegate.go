@@ -22,11 +22,8 @@ var (
 // NodeMeta returns no metadata, because its limit of 512 bytes is too small for the state.
 func (d delegate) NodeMeta(int) []byte { return nil }
 
-// LocalState returns this node's full state for a push/pull. memberlist does not say which peer will receive it.
-func (d delegate) LocalState(bool) []byte {
-	possible := d.m.registry.list(func(s *session) bool { return !s.duplex })
-	return appendTrailer(d.m.publisher.stateJSON(false, inlineLimit(possible...)))
-}
+// LocalState returns this node's full state for a push/pull.
+func (d delegate) LocalState(bool) []byte { return d.m.publisher.stateJSON(false, maxInlineSummaries) }
 
 // MergeRemoteState receives a peer's full state. It accepts only the answer to a push/pull that this node has started,
 // because only that answer proves that the configured host is reachable and is the author of the state.
@@ -68,7 +65,7 @@ func (d delegate) handleAnnouncement(payload []byte) {
 // answerDigest sends a peer the changes that it is missing. It may block, because memberlist serves each stream in a
 // separate goroutine. A peer that gets no answer falls back to a push/pull.
 func (d delegate) answerDigest(stream *memberStream, payload []byte) {
-	answer, err := d.m.publisher.deltaJSON(payload, inlineLimit(stream.session))
+	answer, err := d.m.publisher.deltaJSON(payload)
 	if err == nil {
 		err = d.m.members.SendReliable(stream.destination(), answer)
 	}

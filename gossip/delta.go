@@ -10,8 +10,8 @@ import (
 
 // A push/pull sends two lists of all nodes in each direction. When one of N nodes fails, the state of every other node
 // changes, so push/pulls alone would cost on the order of N³ bytes. Most exchanges therefore consist of two user messages
-// of memberlist on one stream: a digest, and the delta that answers it. Versions before 0.6 close such a stream without
-// an answer, and the link then falls back to a push/pull.
+// of memberlist on one stream: a digest, and the delta that answers it. If a digest gets no answer, the link falls back
+// to a push/pull.
 
 // digest tells a node which version of its state the sender has.
 type digest struct {

@@ -100,7 +100,7 @@
 //	config.go, peers.go       settings, and changes to the list of peers
 //	watch.go, meter.go        notifications, log messages and metrics
 //	pace.go                   intervals and rate limits, which grow with the cluster
-//	legacy.go                 compatibility with older versions
+//	previous.go               what only the previous release needs
 //
 // memberlist:
 //

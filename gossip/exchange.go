@@ -73,7 +73,7 @@ func (l *link) tryExchange() error {
 		l.setBystander(s, known.brief.Bystander)
 	}
 	if first {
-		if r := &l.known.report; l.m.replica != nil && r.Compatible() && r.ElectLeader != nil && *r.ElectLeader {
+		if r := &l.known.report; l.m.replica != nil && r.ElectLeader != nil && *r.ElectLeader {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
 	}

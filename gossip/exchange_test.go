@@ -135,7 +135,7 @@ func TestDeltasOfOddPeers(t *testing.T) {
 		delta  []byte
 		spared bool
 	}{
-		"an older version":       {nil, false},
+		"a closed stream":        {nil, false},
 		"empty":                  {userMessage(t, `{}`), false},
 		"changes are missing":    {userMessage(t, `{"unchanged":false,"job_summaries":{"x":{}}}`), false},
 		"not JSON":               {userMessage(t, `unchanged`), false},
@@ -153,8 +153,8 @@ func TestDeltasOfOddPeers(t *testing.T) {
 			a.config.Metrics = sink
 			a.config.Peers = []string{"c" + testPort}
 			serveManners(t, c, "c", manners{
-				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`)), nil),
+				hello:  helloOf(NewInstanceID()),
+				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`), nil),
 				delta:  test.delta,
 			})
 			c.startAll("a")

@@ -19,7 +19,7 @@ import (
 
 func FuzzHello(f *testing.F) {
 	var b bytes.Buffer
-	if err := writeHello(&b, hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}); err != nil {
+	if err := writeHello(&b, helloOf(NewInstanceID())); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())
@@ -36,13 +36,8 @@ func FuzzHello(f *testing.F) {
 		if h.ProtocolMin < 1 || h.ProtocolMax < h.ProtocolMin {
 			t.Errorf("accepted the invalid version range %d to %d", h.ProtocolMin, h.ProtocolMax)
 		}
-		v, err := negotiate(hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax}, h)
-		if err != nil {
-			return
-		}
-		lowest, highest := max(protocolMin, h.ProtocolMin), min(protocolMax, h.ProtocolMax)
-		if v < lowest || v > highest {
-			t.Errorf("negotiated version %d, want %d to %d", v, lowest, highest)
+		if h.checkProtocol() == nil && max(protocolMin, h.ProtocolMin) > min(protocolMax, h.ProtocolMax) {
+			t.Errorf("accepted the versions %d to %d", h.ProtocolMin, h.ProtocolMax)
 		}
 	})
 }

@@ -9,15 +9,21 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 // The protocol versions that this build speaks.
 const (
-	protocolMin = 1
-	protocolMax = protocolConfined
-	// protocolConfined differs from version 1 only in that its nodes know confined workers.
-	protocolConfined = 2
+	protocolMin = previousProtocol
+	protocolMax = 3
 )
+
+// errTooOld refuses a peer that is older than the previous release.
+//
+// For the store, a refusal is the same as a broken connection. The refused peer still counts toward the size of the
+// cluster, so any two majorities overlap, even if nodes of the previous release connect to both sides.
+var errTooOld = errors.New("it runs a version before " + version.Oldest + ": " + version.UpgradeStep)
 
 // maxHello bounds the hello of a peer in bytes.
 const maxHello = 4096
@@ -45,20 +51,12 @@ type hello struct {
 	// TimedOut is set if the sender's previous session has timed out. A confined worker and a voter share one session,
 	// so the other end may have seen only that the session was closed.
 	TimedOut bool `json:"timed_out,omitempty"`
-	// FetchesSummaries is set from version 0.8 on; see maxInlineSummaries.
-	FetchesSummaries bool `json:"fetches_summaries,omitempty"`
-	// TakesShortlist is set from version 0.10 on; see Contest.
-	TakesShortlist bool `json:"takes_shortlist,omitempty"`
+	helloFlags
 }
 
-// hello returns this node's hello. A cluster with confined workers refuses older versions, which would trust those
-// workers fully.
+// hello returns this node's hello.
 func (m *Manager) hello() hello {
-	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, FetchesSummaries: true, TakesShortlist: true}
-	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {
-		h.ProtocolMin = protocolConfined
-	}
-	return h
+	return hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, helloFlags: allHelloFlags}
 }
 
 // hello returns this node's hello for a session of the link.
@@ -97,17 +95,16 @@ func readHello(r io.Reader) (hello, error) {
 	return h, nil
 }
 
-// negotiate returns the highest protocol version that both ends speak.
-func negotiate(ours, theirs hello) (int, error) {
-	version := min(ours.ProtocolMax, theirs.ProtocolMax)
-	if ours.ProtocolMin == protocolConfined && theirs.ProtocolMax < protocolConfined {
-		return 0, errors.New("no common protocol version: a cluster with confined workers needs version 0.5 or later on all nodes")
+// checkProtocol returns an error unless this node can work with the sender of the hello.
+func (h hello) checkProtocol() error {
+	switch {
+	case h.ProtocolMax < protocolMin, h.predatesPrevious():
+		return errTooOld
+	case h.ProtocolMin > protocolMax:
+		return fmt.Errorf("no common protocol version: this node supports %d to %d, the peer %d to %d",
+			protocolMin, protocolMax, h.ProtocolMin, h.ProtocolMax)
 	}
-	if version < max(ours.ProtocolMin, theirs.ProtocolMin) {
-		return 0, fmt.Errorf("no common protocol version: this node supports %d to %d, the peer %d to %d",
-			ours.ProtocolMin, ours.ProtocolMax, theirs.ProtocolMin, theirs.ProtocolMax)
-	}
-	return version, nil
+	return nil
 }
 
 // exchangeHellos returns the hello of the other end. The accepting end writes first: if the
@@ -127,8 +124,7 @@ func exchangeHellos(conn io.ReadWriter, ours hello, outgoing bool) (hello, error
 			return hello{}, fmt.Errorf("hello: %w", err)
 		}
 	}
-	_, err = negotiate(ours, theirs)
-	return theirs, err
+	return theirs, theirs.checkProtocol()
 }
 
 // appendFrame appends body after its length, a big-endian N. The length must fit into an N.

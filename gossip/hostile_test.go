@@ -75,7 +75,7 @@ func TestImpersonation(t *testing.T) {
 		if r.err != nil {
 			t.Fatal(r.err)
 		}
-		answer := closed(t, r.stream(kindMemberlist, push(t, members[:3], appendTrailer(state), nil)))
+		answer := closed(t, r.stream(kindMemberlist, push(t, members[:3], state, nil)))
 		if len(answer) == 0 {
 			t.Fatal("the push was not answered; the test shows nothing")
 		}
@@ -144,7 +144,7 @@ func TestStolenInstance(t *testing.T) {
 
 // Whatever a peer answers in an exchange, it can spoil its own row only.
 func TestHostileAnswers(t *testing.T) {
-	state := func(text string) []byte { return appendTrailer([]byte(text)) }
+	state := func(text string) []byte { return []byte(text) }
 	honest := state(`{"node_name":"c","job_set_id":"0.3-v1:same"}`)
 	huge := append(bytes.Repeat([]byte(" "), maxStateBytes), honest...)
 	for _, test := range []struct {
@@ -160,7 +160,6 @@ func TestHostileAnswers(t *testing.T) {
 		{"no JSON", func(t *testing.T) []byte { return push(t, nil, state("{"), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"deep JSON", func(t *testing.T) []byte { return push(t, nil, state(strings.Repeat("[", 100000)), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"no name", func(t *testing.T) []byte { return push(t, nil, state(`{"node_name":"\u0007"}`), nil) }, election.StatusUnreachable, "no valid node name"},
-		{"no trailer", func(t *testing.T) []byte { return push(t, nil, trimTrailer(honest), nil) }, election.StatusAgreed, ""},
 		{"no state", func(t *testing.T) []byte { return push(t, nil, nil, nil) }, election.StatusUnreachable, "has no state"},
 		{"more than announced", func(t *testing.T) []byte { return append(push(t, nil, honest, nil), 'x') }, election.StatusUnreachable, "has no state"},
 		{"a huge state", func(t *testing.T) []byte { return push(t, nil, huge, nil) }, election.StatusUnreachable, "at most"},
@@ -209,7 +208,7 @@ func TestHostileInput(t *testing.T) {
 	a := c.nodes["a"]
 
 	t.Run("hello", func(t *testing.T) {
-		helloText := fmt.Sprintf(`{"protocol_min":1,"protocol_max":1,"instance_id":"%s"}`, strings.Repeat("0", 32))
+		helloText := fmt.Sprintf(`{"protocol_min":3,"protocol_max":3,"instance_id":"%s"}`, strings.Repeat("0", 32))
 		for name, raw := range map[string][]byte{
 			"empty":         {0, 0},
 			"huge":          append([]byte{0xff, 0xff}, make([]byte, 65535)...),
@@ -396,13 +395,13 @@ func TestHalfOpen(t *testing.T) {
 func TestDeafPeers(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t, realTimeouts, func(c *Config) { c.inboundKeepAlive = 200 * time.Millisecond })
-	serveManners(t, c, "c", manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, deaf: true})
+	serveManners(t, c, "c", manners{hello: helloOf(NewInstanceID()), deaf: true})
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
 	var open int
 	for range maxInboundEach {
-		r := dialWith(t, c, a, "c", hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()})
+		r := dialWith(t, c, a, "c", helloOf(NewInstanceID()))
 		if r.err != nil {
 			t.Fatal(r.err)
 		}
@@ -413,7 +412,7 @@ func TestDeafPeers(t *testing.T) {
 		if _, err := readHello(conn); err != nil {
 			t.Fatal(err)
 		}
-		if err := writeHello(conn, hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}); err != nil {
+		if err := writeHello(conn, helloOf(NewInstanceID())); err != nil {
 			t.Fatal(err)
 		}
 		var b []byte

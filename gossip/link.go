@@ -46,8 +46,9 @@ type link struct {
 	rounds  chan *roundCall // a scheduled round
 
 	// These are nil unless the peer is a confined worker.
-	checkpoint *checkpoint
-	arrivals   chan arrival
+	checkpoint    *checkpoint
+	arrivals      chan arrival
+	refusedTooOld chan struct{}
 
 	bystander atomic.Bool // see setBystander
 	compared  time.Time   // when rounds.check last asked for the peer's clock; used only by that function
@@ -171,7 +172,6 @@ func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
 	l.session, l.stale, l.known = next, false, state{}
 	if next != nil && next.instance != l.instance() {
-		l.pool = emptyPoolList // The new process may have a version that sends no changes.
 		l.bystander.Store(false)
 	}
 	if next != nil {

@@ -180,9 +180,7 @@ func (m *Manager) sessionConfig(conn *tls.Conn, theirs hello, host string) sessi
 		timeouts:  m.cfg.timeouts,
 		patient:   func(time.Time) bool { return true }, // Failover depends only on the sessions of links.
 		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
-		fetchesSummaries: theirs.FetchesSummaries,
-		takesShortlist:   theirs.TakesShortlist,
-		exchangeTimeout:  m.cfg.ConnectTimeout,
+		exchangeTimeout: m.cfg.ConnectTimeout,
 	}
 }
 

@@ -23,7 +23,6 @@ const (
 )
 
 // smallStateBytes limits a state that lists up to MaxPeers peers, and the states on the session of a confined worker.
-// Versions before 0.9 reject all larger states.
 const smallStateBytes = 256 << 10
 
 // tagLen is the length of the tag of a memberStream.

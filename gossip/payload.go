@@ -54,18 +54,19 @@ type wireMember struct {
 	Agreed     bool   `json:"agreed"`
 	Stopping   bool   `json:"stopping,omitempty"`
 	Impaired   bool   `json:"impaired,omitempty"`
-	OnlySlow   bool   `json:"only_slow,omitempty"`
+	Slow       bool   `json:"only_slow,omitempty"`
 	// Tags are separated by spaces, so that members are comparable, see changesOf.
 	Tags   string `json:"tags,omitempty"`
 	Holder uint64 `json:"holder,omitempty,string"`
 
 	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 	wireReadiness
+	memberFlags
 }
 
 // wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
-	jobSet := encodeJobSet(r.JobSetID)
+	jobSet := addJobSetPrefix(r.JobSetID)
 	w := wireState{
 		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: jobSet, SchemeVersion: election.Scheme(jobSet),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
@@ -77,8 +78,9 @@ func wireReport(r election.Report) wireState {
 	}
 	for i, m := range r.Members {
 		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping,
-			Impaired: m.Impaired, OnlySlow: m.OnlySlow,
+			Impaired: m.Impaired, Slow: m.Slow,
 			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs, wireReadiness: wireReadiness(m.Readiness)}
+		w.Members[i].adaptToPrevious()
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
@@ -178,12 +180,10 @@ func (w *receivedState) decode(data []byte) (state, error) {
 	if !decodeObject(data, w) {
 		return state{}, errors.New("the peer's state cannot be read")
 	}
-	id, legacy := decodeJobSet(w.JobSetID)
 	r := election.Report{
 		NodeName:       text(w.NodeName, maxNameLen),
 		InstanceID:     text(w.InstanceID, maxNameLen),
-		JobSetID:       text(id, maxNameLen),
-		Legacy:         legacy,
+		JobSetID:       text(trimJobSetPrefix(w.JobSetID), maxNameLen),
 		ElectLeader:    optional[bool](w.ElectLeader),
 		Members:        validMembers(w.Members),
 		MutualAgreeing: validNames(w.MutualAgreeing, maxSetLen, maxNameLen),
@@ -237,7 +237,7 @@ func validMembers(list []wireMember) []election.Member {
 			continue
 		}
 		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping,
-			Impaired: w.Impaired, OnlySlow: w.OnlySlow,
+			Impaired: w.hasFailingDisk(), Slow: w.Slow,
 			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs, Readiness: validReadiness(w.wireReadiness)}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)

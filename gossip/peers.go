@@ -25,6 +25,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 				l.pace = newPace(len(hosts))
 				l.checkpoint = newCheckpoint(m.cfg.Guard, name)
 				l.arrivals = make(chan arrival)
+				l.refusedTooOld = make(chan struct{}, 1)
 			}
 		}
 		links[i], rows[i] = l, l.row

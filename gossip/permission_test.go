@@ -105,19 +105,6 @@ func TestCertificateChecks(t *testing.T) {
 	}
 }
 
-// Version 0.4 would trust confined workers fully.
-func TestClusterWithConfinedWorkersRefusesVersion04(t *testing.T) {
-	older := hello{ProtocolMin: 1, ProtocolMax: 1}
-	m := &Manager{creds: new(credentials)}
-	m.creds.pinned.Store(new(Pinned))
-	_, err := negotiate(m.hello(), older)
-	assert.NoError(t, err, "without confined workers")
-
-	m.creds.pinned.Store(&Pinned{Confined: map[string][]string{"web1": nil}})
-	_, err = negotiate(m.hello(), older)
-	assert.ErrorContains(t, err, "needs version 0.5", "with a confined worker")
-}
-
 // revocableKeys is a keyList from which the key of c can be removed while the node runs.
 type revocableKeys struct {
 	Roster

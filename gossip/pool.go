@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// A confined worker must know the workers of its Pool, or a shortlist of them, in order to choose the same owners as the
+// A confined worker must know the shortlisted workers of its Pool, in order to choose the same owners as the
 // voters. A voter sends only the changes since the list that it has last sent to the worker.
 
 // poolList is what one voter knows about the workers of a Pool. Its entries are never changed.

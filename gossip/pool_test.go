@@ -1,8 +1,6 @@
 package gossip
 
 import (
-	"crypto/x509"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -80,28 +78,6 @@ func TestWorkerRejectsChangesToADifferentList(t *testing.T) {
 	assert.ErrorIs(t, err, errInvalidPool)
 }
 
-func TestLegacyAnswer(t *testing.T) {
-	answerAmong := func(members []wireMember) *response {
-		pool, _ := poolOf(members)
-		pinned := &Pinned{Workers: make(map[string]bool)}
-		for _, m := range members {
-			pinned.Workers[m.NodeName] = true
-		}
-		state := wireState{NodeName: "a", Members: append([]wireMember{{NodeName: "a", InstanceID: "1"}}, members...)}
-		return newBriefer(state, pinned).briefingFor(members[0].NodeName, Scope{Pool: &Pool{pool}}, false).legacyAnswer(members[0].NodeName)
-	}
-
-	members := webServers(1021)
-	answer := answerAmong(members)
-	var state wireState
-	require.NoError(t, json.Unmarshal(answer.State, &state))
-	assert.Equal(t, members, state.Members[1:], "members besides the voter")
-	require.Len(t, answer.Brief.PoolPeers, len(members)-1, "pool peers")
-	assert.Equal(t, election.IndirectWorker{Name: "web0001", Tags: []string{"web"}, Confined: true}, answer.Brief.PoolPeers[0], "first pool peer")
-
-	assert.Contains(t, answerAmong(largestMembers(300)).Error, "upgrade it", "answer that version 0.8 would reject")
-}
-
 // The workers of a large fleet must not slow down a failover between voters.
 func TestConfinedWorkersDoNotSlowDownVoters(t *testing.T) {
 	voter := newTestCluster(t).pinned("a", "b", "c")[0]
@@ -125,14 +101,4 @@ func TestConfinedWorkersDoNotSlowDownVoters(t *testing.T) {
 	before := m.View()
 	m.table.fail(toWorker.row, failureOf(errNotArrived), false)
 	assert.Same(t, before, m.View(), "the change of a confined worker should wait for publishConfinedRows")
-}
-
-// The voter may have been downgraded to a version that sends the pool peers with its state.
-func TestWorkerForgetsThePoolOfARestartedVoter(t *testing.T) {
-	m, err := New(newTestCluster(t).pinned()[0].config)
-	require.NoError(t, err)
-	l := newLink(m, "b"+testPort, "b", 2)
-	l.pool = newPoolList(poolOf(webServers(2)))
-	l.replaceSession(&session{sessionConfig: sessionConfig{instance: NewInstanceID(), outgoing: true, chain: []*x509.Certificate{{}}}}, nil)
-	assert.Same(t, emptyPoolList, l.pool)
 }

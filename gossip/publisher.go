@@ -63,7 +63,7 @@ func (p *publisher) stateJSON(forPeople bool, inline int) []byte {
 		w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
 	}
 	if forPeople {
-		w.JobSetID, _ = decodeJobSet(w.JobSetID)
+		w.JobSetID = trimJobSetPrefix(w.JobSetID)
 		w.SchemeVersion = election.Scheme(w.JobSetID)
 	}
 	data, err := w.encode()
@@ -73,8 +73,8 @@ func (p *publisher) stateJSON(forPeople bool, inline int) []byte {
 	return data
 }
 
-// deltaJSON returns the encoded delta that answers an encoded digest. See stateJSON for inline.
-func (p *publisher) deltaJSON(digestJSON []byte, inline int) (_ []byte, err error) {
+// deltaJSON returns the encoded delta that answers an encoded digest.
+func (p *publisher) deltaJSON(digestJSON []byte) (_ []byte, err error) {
 	var known digest
 	if err := json.Unmarshal(digestJSON, &known); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (p *publisher) deltaJSON(digestJSON []byte, inline int) (_ []byte, err erro
 	if known.WantSummaries {
 		own := p.cachedSummaries()
 		d.SummariesTruncated = own.truncated
-		if len(own.jobs) > inline {
+		if len(own.jobs) > maxInlineSummaries {
 			d.SummariesOmitted = true
 		} else if d.Summaries, err = json.Marshal(own.jobs); err != nil {
 			return nil, err

@@ -9,7 +9,6 @@ const maxUnreadyLen = 7 * election.MaxLacks
 
 // wireReadiness is an election.Readiness within a wireMember.
 type wireReadiness struct {
-	Reported  bool   `json:"readiness,omitempty"`
 	Unready   string `json:"unready,omitempty"`
 	Truncated bool   `json:"unready_truncated,omitempty"`
 }

@@ -23,13 +23,9 @@ const (
 	bindPause   = 20 * time.Millisecond
 )
 
-var (
-	// ErrUnsupported is returned by Ask if the peer does not serve such requests.
-	ErrUnsupported = errors.New("the peer does not support this request")
-	// ErrUnreachable is returned by Ask if there is no session to the peer, or if the peer
-	// cannot connect to this node and so does not know that the request is from a member.
-	ErrUnreachable = errors.New("no connection to the peer")
-)
+// ErrUnreachable is returned by Ask if there is no session to the peer, or if the peer cannot connect to this node and
+// so does not know that the request is from a member.
+var ErrUnreachable = errors.New("no connection to the peer")
 
 // Member is a process of the cluster.
 type Member struct {
@@ -85,7 +81,7 @@ func (m *Manager) reachableAmong(links []*link) []Member {
 }
 
 // Ask sends body to the process with the given instance ID, and returns the answer of its Config.Serve. The error is
-// ErrUnsupported or ErrUnreachable, or comes from Serve, the connection or ctx.
+// ErrUnreachable, or comes from Serve, the connection or ctx.
 //
 // A request times out after five seconds without progress, or later on a busy link. A slow peer can make a request last
 // for minutes, so a caller that cannot wait must set a deadline.

@@ -89,28 +89,19 @@ func TestAsk(t *testing.T) {
 	testutil.Await(t, "c is no longer reachable", func() bool { return len(a.Reachable()) == 1 })
 }
 
-// Peers that do not serve such requests say so, whatever their version; those that cannot
+// Peers that do not serve such requests say so; those that cannot
 // know who asks do not answer.
 func TestAskRefused(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t, realTimeouts)
 	served := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`1`), nil }
 	c.nodes["a"].config.Serve = served
-	released := NewInstanceID()
-	serveManners(t, c, "c", manners{
-		hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: released},
-		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`)), nil),
-		voice:  []byte(`{"error":"unknown type of request"}`),
-	})
 	c.startAll("a", "b")
 	a, b := c.nodes["a"], c.nodes["b"]
 	a.sees("b", election.StatusAgreed)
-	a.sees("c", election.StatusAgreed)
 	b.sees("a", election.StatusAgreed)
-	for _, instance := range []string{released, b.InstanceID()} {
-		_, err := a.Ask(context.Background(), instance, nil)
-		assert.ErrorIs(t, err, ErrUnsupported, "request to instance %s", instance)
-	}
+	_, err := a.Ask(context.Background(), b.InstanceID(), nil)
+	assert.EqualError(t, err, unknownType, "request to a peer without Serve")
 
 	// A member that takes the name of another process gets no answer.
 	r := dialRogue(t, c, a, "c", b.InstanceID())

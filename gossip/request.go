@@ -27,7 +27,7 @@ type request struct {
 	Version uint64           `json:"version,omitempty"` // for typeSync and typeSummaries
 	Known   string           `json:"known,omitempty"`   // for typeState: the stateSum of the previous answer
 	Records json.RawMessage  `json:"records,omitempty"`
-	// Pool is the poolList.sum that a confined worker has, for typeState. Versions before 0.9 neither send nor read it.
+	// Pool is the poolList.sum that a confined worker has, for typeState.
 	Pool string `json:"pool,omitempty"`
 }
 
@@ -54,7 +54,7 @@ const (
 	typeSummaries = "summaries" // which job summaries have changed since this version?
 )
 
-// unknownType is the response.Error that all versions send for other types.
+// unknownType is the response.Error for other types.
 const unknownType = "unknown type of request"
 
 // writeMessage sends v as a 32-bit big-endian length and its JSON.
@@ -99,13 +99,10 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, fmt.Errorf("the answer cannot be read: %w", err)
 	}
-	switch r.Error {
-	case "":
-		return &r, nil
-	case unknownType:
-		return nil, ErrUnsupported
+	if r.Error != "" {
+		return nil, errors.New(sanitize(r.Error))
 	}
-	return nil, errors.New(sanitize(r.Error))
+	return &r, nil
 }
 
 // serveRequest answers the request on a stream that the peer opened.

@@ -26,10 +26,15 @@ type rogue struct {
 	err  error // of the hello
 }
 
+// helloOf returns the hello of this version, without the flags that only the previous release reads.
+func helloOf(instance string) hello {
+	return hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: instance}
+}
+
 // dialRogue connects to a node with a certificate for host and the given instance id.
 func dialRogue(t testing.TB, c *testCluster, to *testNode, host, instance string) *rogue {
 	t.Helper()
-	return dialWith(t, c, to, host, hello{ProtocolMin: 1, ProtocolMax: 9, Instance: instance})
+	return dialWith(t, c, to, host, helloOf(instance))
 }
 
 // dialWith connects to a node with a certificate for host and sends the given hello.
@@ -108,10 +113,10 @@ func closed(t testing.TB, s io.Reader) []byte {
 }
 
 // serveRogue plays a configured peer: it answers every exchange with the same bytes,
-// and knows no other streams, as a peer of the first version.
+// and knows no other streams.
 func serveRogue(t *testing.T, c *testCluster, host string, answer []byte) {
 	t.Helper()
-	serveManners(t, c, host, manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, answer: answer})
+	serveManners(t, c, host, manners{hello: helloOf(NewInstanceID()), answer: answer})
 }
 
 // manners is how a rogue behaves that is dialled.

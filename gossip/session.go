@@ -55,9 +55,7 @@ type sessionConfig struct {
 	bystander  func() bool              // see link.setBystander; nil unless duplex is set
 	log        hclog.Logger
 
-	exchangeTimeout  time.Duration // Config.ConnectTimeout
-	fetchesSummaries bool          // from the peer's hello
-	takesShortlist   bool          // likewise
+	exchangeTimeout time.Duration // Config.ConnectTimeout
 
 	onPacket func(instance string, packet []byte)
 	// onStream serves a stream of any kind but packets, and must make sure that it is closed.

@@ -10,8 +10,7 @@ import (
 )
 
 // If each confined worker knew all workers of its Pool, each change of a worker would cost work on all the others. A
-// voter therefore lists only the workers that matter at the moment. Workers before version 0.10 get the whole Pool,
-// because they take a node that is not listed for a removed one.
+// voter therefore lists only the workers that matter at the moment.
 
 // Contest describes which workers compete for each job, and which workers have runs. A voter computes its shortlist
 // from the Contest. The shortlist contains the confined workers that currently affect who owns a job or that have a

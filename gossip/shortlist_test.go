@@ -55,16 +55,14 @@ func TestShortlistWaitsForTheFirstCandidatesToSwitch(t *testing.T) {
 	})
 }
 
-func TestOnlyCurrentVersionsGetAShortlist(t *testing.T) {
+func TestWorkerGetsAShortlist(t *testing.T) {
 	workers, _ := poolOf(webServers(3))
 	workers = append(workers, election.IndirectWorker{Name: "ordinary"})
 	scope := Scope{Pool: &Pool{workers}, Contest: new(Contest), RemovedHolders: []string{"gone"}}
 	b := newBriefer(wireState{NodeName: "a"}, new(Pinned))
 	b.listed = map[string]bool{"web0001": true}
 
-	short, whole := b.briefingFor("web0000", scope, true), b.briefingFor("web0000", scope, false)
+	short := b.briefingFor("web0000", scope)
 	assert.Equal(t, []string{"web0001", "ordinary"}, lists.Map(short.pool.entries, poolEntry.name), "shortlist")
 	assert.Equal(t, []string{"gone"}, short.brief.Removed, "removed holders")
-	assert.Len(t, whole.pool.entries, len(workers), "list for an earlier version")
-	assert.Equal(t, brief{Scope: scope, RosterHint: whole.brief.RosterHint}, whole.brief, "brief for an earlier version")
 }

@@ -131,20 +131,3 @@ func (t *table) setSummaries(r *row, summaries peerSummaries) {
 	defer t.mu.Unlock()
 	r.summaries = summaries
 }
-
-// inlineLimit returns how many summaries may be sent together with the state over the given sessions.
-func inlineLimit(sessions ...*session) int {
-	if len(sessions) == 0 {
-		return maxSummaries // The first session is not registered yet.
-	}
-	limit := 0
-	for _, s := range sessions {
-		if !s.fetchesSummaries {
-			return maxSummaries
-		}
-		if !s.duplex {
-			limit = maxInlineSummaries
-		}
-	}
-	return limit
-}

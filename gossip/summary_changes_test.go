@@ -67,10 +67,3 @@ func TestFleetWithManyJobs(t *testing.T) {
 		t.Errorf("%d jobs after the change, want %d", got, maxInlineSummaries+1)
 	}
 }
-
-func TestOlderPeerGetsSummariesWithTheState(t *testing.T) {
-	current, older := &session{sessionConfig: sessionConfig{fetchesSummaries: true}}, &session{}
-	if got := inlineLimit(current, older); got != maxSummaries {
-		t.Errorf("the state has up to %d summaries, want %d", got, maxSummaries)
-	}
-}

@@ -264,8 +264,6 @@ func mismatchText(p *election.Peer, self election.Self) string {
 	switch {
 	case p.Status == election.StatusConflict:
 		return fmt.Sprintf("another process (instance %s) uses this node's name", p.InstanceID)
-	case p.Status == election.StatusDrifted && !p.Compatible():
-		return legacyPeerText
 	case p.Status == election.StatusDrifted && election.Scheme(p.JobSetID) != election.Scheme(self.JobSetID):
 		return fmt.Sprintf("its job-set id uses a different scheme (%q, here %q)", election.Scheme(p.JobSetID), election.Scheme(self.JobSetID))
 	}

@@ -40,6 +40,8 @@ func failureOf(err error) election.Failure {
 	}
 	var timeout net.Error
 	switch {
+	case errors.Is(err, errTooOld):
+		return election.Failure{TooOld: true, Text: errTooOld.Error()}
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return election.Failure{Text: "the peer closed the connection"}
 	case errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*net.OpError)):

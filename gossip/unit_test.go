@@ -67,16 +67,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestNegotiate(t *testing.T) {
-	for _, test := range []struct{ ourMin, ourMax, theirMin, theirMax, want int }{
-		{1, 1, 1, 1, 1}, {1, 3, 2, 5, 3}, {2, 4, 1, 3, 3}, {1, 1, 2, 3, 0}, {3, 4, 1, 2, 0},
-	} {
-		got, err := negotiate(hello{ProtocolMin: test.ourMin, ProtocolMax: test.ourMax}, hello{ProtocolMin: test.theirMin, ProtocolMax: test.theirMax})
-		if got != test.want || (err != nil) != (test.want == 0) {
-			t.Errorf("%+v: version %d, %v", test, got, err)
-		}
-	}
-	// A hello of a later version says more than this one knows.
+func TestHelloWithUnknownFields(t *testing.T) {
 	h, err := readHello(bytes.NewReader(appendFrame[uint16](nil, []byte(`{"protocol_min":1,"protocol_max":4,"instance_id":"`+strings.Repeat("a", 32)+`","clock":"x","more":{"a":[1]}}`))))
 	require.NoError(t, err, "reading a hello with unknown fields")
 	assert.Equal(t, 4, h.ProtocolMax, "highest version in a hello with unknown fields")
@@ -96,20 +87,6 @@ func TestBackoff(t *testing.T) {
 			t.Fatalf("after %d failures only %v", n, d)
 		}
 	})
-}
-
-func TestTrimTrailer(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		state := rapid.SliceOf(rapid.Byte()).Draw(t, "state")
-		if got := trimTrailer(appendTrailer(state)); !bytes.Equal(got, state) {
-			t.Fatalf("got %q", got)
-		}
-	})
-	for _, bare := range []string{"", trailerMark, `{"node_name":"a"}`} {
-		if got := trimTrailer([]byte(bare)); string(got) != bare {
-			t.Errorf("%q gives %q", bare, got)
-		}
-	}
 }
 
 func TestPacketAllowed(t *testing.T) {

@@ -1,12 +1,15 @@
 package gossip
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -31,7 +34,7 @@ func TestNewerPeer(t *testing.T) {
 		"job_summaries":{"job":{"running":false,"enabled":true,"scheduled_in":null,"last":null,"tags":["x"]}},"job_summaries_truncated":false}`
 	serveManners(t, c, "c", manners{
 		hello:  futureHello(1, newer),
-		answer: push(t, nil, appendTrailer([]byte(state)), nil),
+		answer: push(t, nil, []byte(state), nil),
 		voice:  []byte(`{"votes":[{"granted":true,"weight":2,"lease":{"until":9}}],"epoch":7,"trace":"00-11","hint":null}`),
 	})
 	c.startAll("a")
@@ -90,7 +93,7 @@ func TestTooNewPeer(t *testing.T) {
 	a := c.nodes["a"]
 	testutil.Await(t, "the row says why", func() bool {
 		p := a.row("c")
-		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 1 to 2, the peer 3 to 7")
+		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 2 to 3, the peer 4 to 7")
 	})
 	conn := dialTLS(t, c, a, "c", protoGossip)
 	if _, err := readHello(conn); err != nil {
@@ -102,4 +105,43 @@ func TestTooNewPeer(t *testing.T) {
 	if rest := closed(t, conn); len(rest) > 0 {
 		t.Errorf("answered with %d bytes", len(rest))
 	}
+}
+
+// An old peer gets no session in either direction, and still counts toward the size of the cluster.
+func TestTooOldPeer(t *testing.T) {
+	for release, old := range map[string]hello{
+		"0.4": {ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
+		"0.9": {ProtocolMin: 1, ProtocolMax: 2, Instance: NewInstanceID(), helloFlags: helloFlags{FetchesSummaries: true}},
+	} {
+		t.Run(release, func(t *testing.T) {
+			c := rogueCluster(t)
+			serveManners(t, c, "c", manners{hello: old, answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`), nil)})
+			c.startAll("a")
+			a := c.nodes["a"]
+			testutil.Await(t, "the refusal", func() bool { return a.row("c").TooOld })
+			assert.Equal(t, election.StatusUnreachable, a.row("c").Status, "status of the old peer")
+			assert.Contains(t, a.row("c").LastError, "upgrade all nodes to 0.10 first, or stop all nodes", "error of the old peer")
+			assert.False(t, a.View().Quorate(), "one of three nodes should not have a quorum")
+
+			conn := dialTLS(t, c, a, "c", protoGossip)
+			_, err := exchangeHellos(conn, old, true)
+			require.NoError(t, err)
+			assert.Empty(t, closed(t, conn), "data after the hello")
+
+			c.startAll("b")
+			c.settled(2, "a", "a", "b")
+		})
+	}
+}
+
+// A peer that was down is already unreachable when it comes back with an old version.
+func TestRefusalOfAnOldPeerIsLoggedOnce(t *testing.T) {
+	var log bytes.Buffer
+	w := watcher{log: hclog.New(&hclog.LoggerOptions{Output: &log})}
+	row := election.Peer{Host: "c:1"}
+	for _, err := range []error{errNotArrived, errTooOld, errTooOld} {
+		row = election.Observe(row, election.Self{}, election.Observation{Failure: new(failureOf(err))})
+		w.logPeers(election.NewView(election.State{NodeName: "a", Peers: []election.Peer{row}}))
+	}
+	assert.Equal(t, 1, strings.Count(log.String(), errTooOld.Error()), "refusals in the log:\n%s", &log)
 }

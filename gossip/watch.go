@@ -72,7 +72,8 @@ func (w *watcher) collectHolders(v *election.View) {
 type loggedPeer struct {
 	status election.Status
 	text   string // election.Peer.LastError
-	skewed bool   // its clock was warned about
+	tooOld bool
+	skewed bool // its clock was warned about
 }
 
 // logChanges logs the differences from the previous view.
@@ -132,10 +133,11 @@ func (w *watcher) logPeers(v *election.View) {
 		}
 		listed = listed || p.Status == election.StatusSelf
 		before := w.peers[p.Host]
-		logged[p.Host] = loggedPeer{p.Status, p.LastError, w.logClock(p, before.skewed)}
+		logged[p.Host] = loggedPeer{p.Status, p.LastError, p.TooOld, w.logClock(p, before.skewed)}
 		was := cmp.Or(before.status, election.StatusUnknown)
 		// A certificate may be replaced by one that is wrong in another way.
-		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == before.text) {
+		isUntrustedAnew := p.Status == election.StatusUntrusted && p.LastError != before.text
+		if p.Status == was && p.TooOld == before.tooOld && !isUntrustedAnew {
 			continue
 		}
 		args := []any{"peer", p.Host, "node", p.NodeName, "status", string(p.Status), "before", string(was)}

@@ -2,13 +2,11 @@ package alarm
 
 import (
 	"errors"
-	"maps"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -139,24 +137,6 @@ func TestExpiringCA(t *testing.T) {
 	w.expect("and on b", 5*time.Minute, "certificate c")
 	w.nodes[2].problems = nil
 	w.expect("and on c", time.Minute, "certificate c over")
-}
-
-// An upgrade from a version before 0.3 is no problem for a while, although the node has no quorum.
-func TestUpgradeIsGivenTime(t *testing.T) {
-	for older, want := range map[bool]map[string]time.Duration{
-		true:  {health.CodeNoQuorum: time.Minute, health.CodeJobsDiffer: time.Hour, api.CodeMemberMissing: 5 * time.Minute},
-		false: {health.CodeNoQuorum: 10 * time.Second, health.CodeJobsDiffer: 0, api.CodeMemberMissing: 5 * time.Minute},
-	} {
-		got := make(map[string]time.Duration)
-		for _, problem := range health.ClusterHealthOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
-			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Legacy: election.Legacy{Older: older}}, {Host: "c:1", Status: election.StatusUnreachable},
-		}}), nil, neverAway).Problems {
-			got[problem.Check] = problem.Grace
-		}
-		if !maps.Equal(got, want) {
-			t.Errorf("older %v: %v, want %v", older, got, want)
-		}
-	}
 }
 
 func TestOtherJobsThanTheLeaseHolder(t *testing.T) {

@@ -127,7 +127,7 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 }
 
 // checkSameProject returns an error if the current version names a project and next does not belong to that project.
-// The apply command checks this too, but a different repository may use an older command.
+// The apply command checks this too, but other clients of the API may not.
 func (n *Node) checkSameProject(next *config.Bundle) error {
 	current, _ := n.Files() // a damaged version must be replaceable
 	if current == nil {
@@ -178,8 +178,8 @@ func (n *Node) checkEach(ctx context.Context, s *bundle.Signed, peers []Peer, re
 			results[i] = n.checkHere(ctx, s.Wire)
 		case !s.DryRun:
 			results[i] = n.checkOn(ctx, p, Request{Check: &s.Wire})
-		case results[i].Pending || !results[i].DryRun:
-			results[i] = n.dryRunOn(ctx, p, s.Wire)
+		case !results[i].finished:
+			results[i] = n.checkOn(ctx, p, Request{DryRun: &s.Wire})
 		}
 	})
 }
@@ -214,12 +214,9 @@ func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 			return true
 		}
 		r.Reply, r.askErr = n.cfg.Ask(ctx, p.Name, q)
-		if r.askErr != nil && p.Assumed {
-			r = checkResult{unreachable: true}
-		}
-		finished := r.askErr == nil && !r.Pending
-		r.slow = !finished && (r.slow || r.Fetching)
-		return finished
+		r.finished = r.askErr == nil && !r.Pending
+		r.slow = !r.finished && (r.slow || r.Fetching)
+		return r.finished
 	})
 	return r
 }

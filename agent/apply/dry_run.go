@@ -23,13 +23,3 @@ func (n *Node) dryRun(ctx context.Context, v version, archive []byte) (api.Apply
 	defer n.dryRuns.archives.Delete(v.Hash)
 	return n.checkCluster(ctx, v, len(archive))
 }
-
-// dryRunOn is checkOn for a dry run.
-func (n *Node) dryRunOn(ctx context.Context, p Peer, b api.Bundle) checkResult {
-	r := n.checkOn(ctx, p, Request{DryRun: &b})
-	answered := !r.unreachable && r.askErr == nil && !r.isDisabled()
-	if answered && !r.DryRun {
-		r.Reply = Reply{Warnings: []api.Problem{{Message: "this node has not checked the jobs: a dry run needs version 0.5 or later"}}}
-	}
-	return r
-}

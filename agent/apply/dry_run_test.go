@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"context"
 	"errors"
 	"os"
 	"testing"
@@ -58,17 +57,4 @@ func TestNodeDoesNotFollowADryRun(t *testing.T) {
 	if err == nil || must(n.Files()) != nil {
 		t.Errorf("the dry run has become the current version: %v", err)
 	}
-}
-
-func TestDryRunNamesAnOlderPeer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, b, signed := dryRunPair(t)
-		a.cfg.Ask = func(_ context.Context, _ string, q Request) (Reply, error) {
-			q.DryRun = nil
-			return b.Answer(q)
-		}
-		if result := must(a.Apply(t.Context(), signed)); !result.Passed || len(result.Nodes[1].Warnings) != 1 {
-			t.Errorf("got %+v", result)
-		}
-	})
 }

@@ -54,7 +54,6 @@ type Peer struct {
 	Worker    bool // the peer is not eligible for a vote
 	Confined  bool // the peer is a confined worker, whose errors count only as warnings
 	Reachable bool
-	Assumed   bool // there is no persistent connection, so the peer counts as Reachable until a request fails
 }
 
 // Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for

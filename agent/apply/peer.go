@@ -24,7 +24,7 @@ const (
 type Request struct {
 	Check *api.Bundle `json:"check,omitempty"` // check this version, whose archive is on the node From
 	From  string      `json:"from,omitempty"`
-	// DryRun replaces Check for a dry run. A node before version 0.5 ignores it, and would reject it as a Check.
+	// DryRun replaces Check for a dry run.
 	DryRun *api.Bundle `json:"dry_run,omitempty"`
 
 	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
@@ -42,7 +42,7 @@ type Reply struct {
 
 	Disabled       bool `json:"disabled,omitempty"`        // the node has no apply section
 	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
-	DryRun         bool `json:"dry_run,omitempty"`         // the node has understood Request.DryRun
+	dryRunFlag
 
 	Pending  bool           `json:"pending,omitempty"`  // the check is not finished: ask again
 	Fetching bool           `json:"fetching,omitempty"` // with Pending: the node is still downloading the archive
@@ -63,13 +63,11 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	case q.Update && (!n.enabled() || n.cfg.NoVote()):
 		return r, errNoMajority
 	case !n.enabled():
-		return Reply{Disabled: true, Error: legacyDisabled}, nil
+		return Reply{Disabled: true, Error: "this node has no apply section"}, nil
 	case q.Check != nil:
 		return n.awaitCheck(ctx, *q.Check, q.From), nil
 	case q.DryRun != nil:
-		r = n.awaitCheck(ctx, *q.DryRun, q.From)
-		r.DryRun = true
-		return r, nil
+		return n.awaitCheck(ctx, *q.DryRun, q.From).confirmingDryRun(), nil
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
 	case q.Update && q.Commit == "":
@@ -180,7 +178,7 @@ func (n *Node) collectStates(ctx context.Context, peers []Peer) (nodes []api.App
 	}
 	// A worker without an apply section has only jobs of its own, so it is not behind.
 	for i, p := range slices.Backward(peers) {
-		if p.Worker && replies[i+1].isDisabled() {
+		if p.Worker && replies[i+1].Disabled {
 			nodes = slices.Delete(nodes, i+1, i+2)
 		}
 	}

@@ -13,6 +13,7 @@ type checkResult struct {
 	Reply
 	askErr      error // of the last request
 	unreachable bool
+	finished    bool // the node has sent its final reply
 	slow        bool // time ran out, and the node has spent some of that time on the download
 }
 
@@ -34,7 +35,7 @@ func (r checkResult) ofNode(name string) api.ApplyNode {
 // ofWorker is like ofNode, but a worker can reject a version only for an error that the version causes. Any other
 // problem on the worker becomes a warning, because one of many hosts must not keep the others from changing their jobs.
 func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
-	if r.askErr != nil || r.Pending || r.isDisabled() {
+	if r.askErr != nil || r.Pending || r.Disabled {
 		return api.ApplyNode{Node: name, Unreachable: true}
 	}
 	inVersion := func(p api.Problem) bool { return strings.HasPrefix(p.File, s.DirName()) }

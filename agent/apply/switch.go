@@ -72,7 +72,7 @@ func joined(v *election.View, sets []string) *election.View {
 	alike := map[string]bool{s.InstanceID: true}
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		differs := (p.Status == election.StatusSyncing || p.Status == election.StatusDrifted) && !p.Older
+		differs := p.Status == election.StatusSyncing || p.Status == election.StatusDrifted
 		if (differs || p.Status == election.StatusAgreed) && slices.Contains(sets, p.JobSetID) {
 			p.Status, p.JobSetID = election.StatusAgreed, s.JobSetID
 		}

@@ -47,7 +47,7 @@ type Statement struct {
 	Time     time.Time `json:"time"`
 	Deadline time.Time `json:"deadline"` // for the commit; at most Validity after Time
 	Note     string    `json:"note,omitempty"`
-	// DryRun allows only a check. Versions before 0.5 reject a statement with this field.
+	// DryRun allows only a check.
 	DryRun bool `json:"dry_run,omitempty"`
 }
 

@@ -140,7 +140,7 @@ func TestJoiningAgainRefillsNoBudget(t *testing.T) {
 
 func TestReportSaysNothingOfOthers(t *testing.T) {
 	got, err := newVoter(t).Report("web1", election.Report{
-		NodeName: "web1", InstanceID: "1", Legacy: election.Legacy{Older: true}, Size: 9,
+		NodeName: "web1", InstanceID: "1", Size: 9,
 		Members: []election.Member{
 			{NodeName: "db", InstanceID: "1", Tags: []string{"db"}, Holder: 0x11},
 			{NodeName: "a", InstanceID: "2", Agreed: true, Stopping: true, Impaired: true, Tags: []string{"x"}, Holder: 7},
@@ -149,12 +149,11 @@ func TestReportSaysNothingOfOthers(t *testing.T) {
 		MutualAgreeing: []string{"a", "db"}, QuorateVouched: []string{"web1"}, RanRebootJobs: []string{"backup", "sitemap"},
 	})
 	testutil.Must(t, err)
-	ready := election.Readiness{Reported: true}
 	want := election.Report{
 		NodeName: "web1", InstanceID: "1", MutualAgreeing: []string{"a"}, RanRebootJobs: []string{"sitemap"},
 		Members: []election.Member{
-			{NodeName: "web1", InstanceID: "1", Agreed: true, Tags: []string{"web"}, Holder: 0x11, Readiness: ready},
-			{NodeName: "a", InstanceID: "2", Agreed: true, Readiness: ready},
+			{NodeName: "web1", InstanceID: "1", Agreed: true, Tags: []string{"web"}, Holder: 0x11},
+			{NodeName: "a", InstanceID: "2", Agreed: true},
 		},
 	}
 	if !reflect.DeepEqual(got, want) {

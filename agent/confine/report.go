@@ -26,9 +26,7 @@ func (g *Guard) Report(worker string, r election.Report) (election.Report, error
 	for _, m := range r.Members {
 		listed := slices.ContainsFunc(members, func(other election.Member) bool { return other.NodeName == m.NodeName })
 		if s.voters[m.NodeName] && !listed {
-			members = append(members, election.Member{
-				NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Readiness: election.Readiness{Reported: true},
-			})
+			members = append(members, election.Member{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed})
 		}
 	}
 	r.Members = members
@@ -48,14 +46,14 @@ func (s *sender) ownMember(r election.Report) (election.Member, error) {
 		return election.Member{}, err
 	}
 
-	// One node without a readiness switches it off for all. And each voter passes it on, so it must stay small.
+	// Each voter passes the readiness on, so it must stay small.
 	var derived election.State
 	derived.SetLacks(r.Lacks)
 	derived.Readiness.Truncated = claimed.Readiness.Truncated
 
 	return election.Member{
 		NodeName: s.name, InstanceID: r.InstanceID, Tags: s.tags, Agreed: true, Stopping: r.Stopping,
-		Impaired: claimed.Impaired, OnlySlow: claimed.OnlySlow,
+		Impaired: claimed.Impaired, Slow: claimed.Slow,
 		Holder: claimed.Holder, NoSharedJobs: claimed.NoSharedJobs, Readiness: derived.Readiness,
 	}, nil
 }

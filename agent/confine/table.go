@@ -92,8 +92,6 @@ var (
 		"order":   refuse,
 		"starts":  refuse,
 		"pause":   refuse,
-		"records": refuse,
-		"fleet":   refuse,
 		"loaded":  refuse,
 		"archive": refuse,
 		"sample":  refuse,
@@ -110,8 +108,8 @@ var (
 	membersRequest = section{
 		"protocol":            allow,
 		"program":             allow,
-		"knows_workers":       allow,
-		"knows_confined":      allow,
+		"knows_workers":       ignore,
+		"knows_confined":      ignore,
 		"knows_large_rosters": ignore,
 		"listed_in":           allow,
 		"leave":               allow, // It removes the sender alone.
@@ -130,6 +128,7 @@ var (
 		"signers":             ignore,
 		"error":               ignore,
 		"refused":             ignore,
+		"unknown_key":         ignore,
 		"received":            ignore,
 		"answered":            ignore,
 	}
@@ -178,7 +177,6 @@ var (
 		"found":       allowIf(typed((*sender).ownMatches)),
 		"apply":       allowParts(applyAnswer),
 		"archive":     allowParts(archiveAnswer),
-		"fleet":       ignore,
 	}
 	// Package apply turns the findings of a confined worker into warnings.
 	applyAnswer = section{
@@ -224,7 +222,6 @@ var (
 		"MutualAgreeing": allow,
 		"RanRebootJobs":  allow,
 		"RebootHolders":  allow,
-		"Legacy":         ignore,
 		"Size":           ignore,
 		"QuorateVouched": ignore,
 	}

@@ -54,7 +54,9 @@ func jsonFields(t *testing.T, dir, name string) (names []string) {
 			if field.Tag != nil {
 				name, _, _ := strings.Cut(reflect.StructTag(strings.Trim(field.Tag.Value, "`")).Get("json"), ",")
 				names = append(names, name)
-			} else if len(field.Names) == 0 || field.Names[0].IsExported() {
+			} else if len(field.Names) == 0 {
+				names = append(names, jsonFields(t, dir, field.Type.(*ast.Ident).Name)...)
+			} else if field.Names[0].IsExported() {
 				t.Errorf("%s.%s has a field without a JSON name", dir, name)
 			}
 		}
@@ -142,7 +144,7 @@ func TestMembersRequestChangesOnlyItsSender(t *testing.T) {
 	body, err := json.Marshal(all)
 	testutil.Must(t, err)
 
-	const want = `{"as_worker":1,"body":{},"job_set":1,"join":1,"knows_confined":1,"knows_workers":1,"leave":1,"listed_in":1,"program":1,"protocol":1}`
+	const want = `{"as_worker":1,"body":{},"job_set":1,"join":1,"leave":1,"listed_in":1,"program":1,"protocol":1}`
 	if got, err := MembersRequest("web1", body); err != nil || string(got) != want {
 		t.Errorf("got %s, %v", got, err)
 	}

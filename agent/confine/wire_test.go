@@ -101,9 +101,13 @@ func (r *rogue) dial(t *testing.T, protocols ...string) net.Conn {
 }
 
 func (r *rogue) greet(t *testing.T, instance string) net.Conn {
+	return r.greetWith(t, fmt.Sprintf(`{"protocol_min":3,"protocol_max":3,"instance_id":%q}`, instance))
+}
+
+func (r *rogue) greetWith(t *testing.T, hello string) net.Conn {
 	conn := r.dial(t, "yacron2-gossip/1")
 	readFrame[uint16](conn)
-	writeFrame[uint16](conn, fmt.Sprintf(`{"protocol_min":1,"protocol_max":2,"instance_id":%q}`, instance))
+	writeFrame[uint16](conn, hello)
 	return conn
 }
 
@@ -190,7 +194,7 @@ func TestRogueSendsEachRequest(t *testing.T) {
 		t.Errorf("these reach the agent: %q", got)
 	}
 
-	for _, kind := range slices.AppendSeq([]string{"news", "changes"}, maps.Keys(requestTypes)) { // 0.5 had the first two
+	for _, kind := range slices.AppendSeq([]string{"news", "changes"}, maps.Keys(requestTypes)) { // The first two are unknown.
 		response := r.ask(t, fmt.Sprintf(`{"type":%q,"ballot":{"jobs":["sitemap"]}}`, kind))
 		if slices.Contains([]string{"news", "changes", "summaries"}, kind) {
 			assert.Contains(t, response, ErrRefused.Error(), "the request %q should be refused", kind)
@@ -240,6 +244,19 @@ func TestRogueOpensEachConnection(t *testing.T) {
 
 	testutil.Must(t, r.mux.Close())
 	isClosed("the process of another node", r.greet(t, gossip.BindInstanceID(r.instance, "db")), "")
+}
+
+func TestOldWorkerIsRefusedAndNamed(t *testing.T) {
+	r := newRogue(t)
+	testutil.Must(t, r.mux.Close())
+	row := func() election.Peer { return r.voter.View().Peers()[0] }
+	testutil.Await(t, "the refusal", func() bool {
+		conn := r.greetWith(t, fmt.Sprintf(`{"protocol_min":2,"protocol_max":2,"instance_id":%q,"fetches_summaries":true}`, r.instance))
+		assert.Nil(t, readFrame[uint16](conn), "data after the hello")
+		return row().TooOld
+	})
+	assert.True(t, r.voter.View().Quorate(), "the voter should keep its quorum")
+	testutil.Await(t, "the voter notices that the worker has stopped", func() bool { return !row().TooOld })
 }
 
 func TestRogueGetsOnlyItsStates(t *testing.T) {

@@ -106,7 +106,7 @@ func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	var names, ids []string
 	var longest time.Duration
 	for _, p := range JudgedPeers(c) {
-		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
+		if p.Status == api.PeerSyncing || p.Status == api.PeerDrifted {
 			names, ids = append(names, PeerName(&p)), append(ids, string(p.JobSetID))
 			longest = max(longest, time.Duration(p.DiffersFor)*time.Second)
 		}
@@ -151,6 +151,9 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 	name := PeerName(p)
 	switch p.Status {
 	case api.PeerUnreachable:
+		if p.OlderVersion {
+			return "The " + tooOldCause(name) + ". " + tooOldRepair
+		}
 		if p.Stopping {
 			return name + " was stopped. Start its agent to rejoin the cluster."
 		}
@@ -158,10 +161,6 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 			return name + " is not connected. Check its agent, and that it can reach the cluster port of this node."
 		}
 		return fmt.Sprintf("%s is unreachable: %s. %s", name, cmp.Or(string(p.LastError), "unknown error"), adviceOnError(string(p.LastError)))
-	case api.PeerDrifted:
-		if p.OlderVersion {
-			return adviceOnLegacyPeer(name)
-		}
 	case api.PeerUntrusted:
 		if c.ClusterID != "" {
 			return fmt.Sprintf("%s and this node don't trust each other: %s. Check its address, and run `yacron2 members` there.", name, p.LastError)

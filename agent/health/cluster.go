@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -70,23 +71,23 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		result.Unknown = []string{CodeNoQuorum, CodeConflict, CodeNoDataDir}
 	}
 	if blocker := leaderJobsProblem(node, view); blocker != nil {
-		allowForLegacyPeers(blocker, view)
 		result.Problems = append(result.Problems, *blocker)
 	} else if err != nil {
 		result.Problems = append(result.Problems, ClusterProblem{Check: CodeNoQuorum, Grace: failingWritesGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
 	}
-	var others, older []string
+	var others []string
 	for _, p := range view.Peers() {
 		if away(p.NodeName, p.Status) {
 			continue
 		}
 		switch {
 		case p.Status == election.StatusSelf:
+		case p.TooOld:
+			result.Problems = append(result.Problems, ClusterProblem{Check: api.CodeMemberMissing, Node: p.Host, Grace: memberGrace,
+				Reason: tooOldCause(p.Host) + ": " + version.UpgradeStep})
 		case !p.Status.Fresh():
 			result.Problems = append(result.Problems, ClusterProblem{Check: api.CodeMemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
-		case p.Status == election.StatusDrifted && p.Older:
-			older = append(older, cmp.Or(p.NodeName, p.Host))
 		case p.Status == election.StatusDrifted:
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
@@ -101,8 +102,6 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		result.Problems = append(result.Problems, ClusterProblem{Check: CodeJobsDiffer, Grace: rolloutGrace, Reason: reason})
 	} else if len(others) > 0 {
 		result.Problems = append(result.Problems, ClusterProblem{Check: CodeJobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
-	} else if len(older) > 0 {
-		result.Problems = append(result.Problems, legacyNodesProblem(node, older))
 	}
 	return result
 }

@@ -19,6 +19,7 @@ type Host struct {
 	NoSharedJobs bool
 	Down         bool      // it should answer, and does not
 	Untrusted    string    // why TLS authentication with the host fails, if it does
+	TooOld       bool      // see election.Peer
 	Away         bool      // as in api.Peer
 	LastSeen     time.Time // zero: not known
 	Report       SelfReport
@@ -117,6 +118,9 @@ func MissingHost(h *Host, jobs []string, m Membership) Problem {
 	if h.Untrusted != "" {
 		p.Cause = "authentication with node " + h.Name + " fails: " + h.Untrusted
 		p.Repair = m.certificateRepair(p.Repair)
+	}
+	if h.TooOld {
+		p.Cause, p.Repair = tooOldCause(h.Name), tooOldRepair
 	}
 	return p
 }

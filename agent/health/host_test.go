@@ -32,3 +32,17 @@ func TestRejectedCertificateIsNamedAsTheCause(t *testing.T) {
 		assert.Regexp(t, "^Renew", p.Repair, "repair of %s", p.Code)
 	}
 }
+
+// The old nodes may have a majority of their own, so the advice must not be to continue without them.
+func TestOldNodeIsNamedWithTheUpgradeStep(t *testing.T) {
+	b := Host{Name: "b", Down: true, TooOld: true}
+	m := Membership{Present: []string{"a"}, Missing: []string{"b", "c"}, TooOld: []string{"b"}}
+	var list List
+	list.Add(Trouble(CodeNoQuorum, "", ""), MissingHost(&b, nil, m))
+	list.ExplainLostMajority(m, nil)
+	for _, p := range list.Problems {
+		assert.Contains(t, p.Cause, "node b is refused, because it runs a version before 0.10", "cause of %s", p.Code)
+		assert.Contains(t, p.Repair, "upgrade all nodes to 0.10 first, or stop all nodes", "repair of %s", p.Code)
+	}
+	assert.NotContains(t, MissingHost(&Host{Name: "c", Down: true}, nil, m).Repair, "cluster recover", "repair of the other voter")
+}

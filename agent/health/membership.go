@@ -15,7 +15,8 @@ type Membership struct {
 	Confined bool // it is a confined worker
 	// The voters, by whether they answer.
 	Present, Missing []string
-	Untrusted        []Host // the missing voters with which TLS authentication fails
+	Untrusted        []Host   // the missing voters with which TLS authentication fails
+	TooOld           []string // the missing voters whose version is refused
 }
 
 // MajorityLost reports whether too few voters answer to run Leader jobs or to change the members.
@@ -31,6 +32,8 @@ func (m Membership) ifGone(node string) (advice, command string) {
 		where = ", on " + m.Present[0]
 	}
 	switch {
+	case len(m.TooOld) > 0 && m.MajorityLost(), slices.Contains(m.TooOld, node):
+		return "Upgrade the voters that are refused (" + list(m.TooOld) + "), and check the result", members
 	case m.Static:
 		return "Remove nodes that are gone for good from cluster.peers, then on each remaining node", reload
 	case m.Confined && len(m.Present) == 0:
@@ -60,6 +63,10 @@ func (l *List) ExplainLostMajority(m Membership, jobs []string) {
 	}
 	if len(m.Untrusted) > 0 {
 		p.Repair = m.certificateRepair(p.Repair)
+	}
+	for _, name := range m.TooOld {
+		p.Cause += ". The " + tooOldCause(name)
+		p.Repair = tooOldRepair
 	}
 }
 

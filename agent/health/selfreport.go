@@ -21,9 +21,8 @@ type SelfReport struct {
 	Jobs     map[string]JobReport `json:"jobs,omitempty"` // only those with something to say
 
 	// NoRemoteStart is set if web.remoteStart is off.
-	NoRemoteStart bool `json:"no_remote_start,omitempty"`
-	// Planning is set if the node applies planned pauses and silences, which versions before 0.10 ignore.
-	Planning bool `json:"planning,omitempty"`
+	NoRemoteStart bool         `json:"no_remote_start,omitempty"`
+	Planning      planningFlag `json:"planning"`
 
 	// Outdated is set by the reader if the node should have repeated its problems by now.
 	Outdated bool `json:"-"`
@@ -73,7 +72,7 @@ const maxCode = 64
 // Confine returns what counts of the report of a confined worker: problems about that node, and no tags. Readers
 // must look up only the jobs that it gets.
 func (r *SelfReport) Confine(node string) SelfReport {
-	confined := SelfReport{Outdated: r.Outdated, NoRemoteStart: r.NoRemoteStart, Planning: r.Planning, Jobs: make(map[string]JobReport, len(r.Jobs))}
+	confined := SelfReport{Outdated: r.Outdated, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport, len(r.Jobs))}
 	for _, reported := range r.Troubles {
 		if p, ok := ownTrouble(&reported, node); ok {
 			confined.Troubles = append(confined.Troubles, p)
@@ -172,7 +171,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		room -= len(data)
 		return true
 	}
-	short := SelfReport{Tags: r.Tags, NoRemoteStart: r.NoRemoteStart, Planning: r.Planning, Jobs: make(map[string]JobReport)}
+	short := SelfReport{Tags: r.Tags, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
 	omitted := false
 	for _, p := range r.Troubles {
 		if fits(p) {

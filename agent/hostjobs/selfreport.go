@@ -22,7 +22,7 @@ const (
 	rewordAfter = time.Minute
 	// repeatAfter is when unchanged findings are repeated, for the new nodes of a lease backend.
 	repeatAfter = 5 * time.Minute
-	// reportValid ends the findings of a node that has gone back to a version without these annotations.
+	// reportValid ends the findings of a node that no longer repeats them.
 	reportValid = time.Hour
 	// reportSize and leaseReportSize are in bytes. The Kubernetes backend does not share records above 3 KiB.
 	reportSize, leaseReportSize = 12_000, 2200

@@ -53,7 +53,7 @@ type Summary struct {
 
 	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
 
-	// These complete health.Definition. Versions before 0.8 do not publish them.
+	// These complete health.Definition.
 	Timeout time.Duration `json:"timeout,omitempty"`
 	SLA     jobspec.SLA   `json:"sla,omitzero"`
 	Retry   jobspec.Retry `json:"retry,omitzero"` // zero for a job without retries

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"slices"
 
-	"golang.org/x/sync/singleflight"
-
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/health"
@@ -28,7 +26,6 @@ type clusterRoutes struct {
 	history      inspect.History
 	peers        *peer.Client
 	answers      throttle
-	outsiders    singleflight.Group
 	actions      actionLog
 	certificates func() []api.Certificate
 	loaded       func() inspect.LoadStatus
@@ -62,22 +59,16 @@ func (h *clusterRoutes) addDriftAge(peers []api.Peer) {
 	}
 }
 
-// fleet serves the jobs of all nodes as last reported. Members without a session are asked, once for all who wait.
+// fleet serves the jobs of all nodes as last reported.
 func (h *clusterRoutes) fleet(w response, r *http.Request) error {
-	outside, _, _ := h.outsiders.Do("", func() (any, error) { return h.peers.NonVoters(context.WithoutCancel(r.Context())), nil })
-	return h.answers.json(w, r, func() any { return h.apiFleet(outside.([]gossip.FleetNode), tokenOf(r)) })
+	return h.answers.json(w, r, func() any { return h.apiFleet(tokenOf(r)) })
 }
 
-func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet {
+func (h *clusterRoutes) apiFleet(t *token) api.Fleet {
 	nodes, ok := h.local.Cluster.Fleet()
 	view, cluster := h.local.View(), h.local.Config().Cluster
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
-	}
-	for _, o := range outside { // while the members change, both can have a node
-		if !slices.ContainsFunc(nodes, func(n gossip.FleetNode) bool { return n.NodeName == o.NodeName }) {
-			nodes = append(nodes, o)
-		}
 	}
 	return api.Fleet{
 		Enabled:      true,
@@ -91,7 +82,7 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 }
 
 func apiFleetNode(n gossip.FleetNode, t *token) api.FleetNode {
-	jobs := maps.Clone(n.Jobs) // concurrent requests share those of outsiders
+	jobs := maps.Clone(n.Jobs)
 	maps.DeleteFunc(jobs, func(name string, _ api.JobSummary) bool { return !t.sees(name) })
 	return api.FleetNode{
 		NodeName: api.NullString(n.NodeName), Host: api.NullString(n.Host), Self: n.Self,

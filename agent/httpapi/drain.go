@@ -56,9 +56,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 		return nil, "", unavailable("this agent's cluster is not running")
 	}
 	node := cmp.Or(r.URL.Query().Get("node"), view.NodeName())
-	thisNodeIsOutside := view.State().Barred != "" && h.local.Members.Status().NoVote != ""
-	targetIsOutside := !view.Knows(node) && slices.Contains(h.local.Members.Outsiders(), node)
-	if thisNodeIsOutside || targetIsOutside && !undo {
+	if view.State().Barred != "" && h.local.Members.Status().NoVote != "" {
 		return nil, "", conflict("a node without a vote cannot be drained or drain other nodes: it runs only EveryNode jobs")
 	}
 	if !view.Knows(node) && !(undo && view.Drained(node)) {

@@ -1406,7 +1406,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409":
-          description: A connected node is older than 0.10, there are too many periods, or this node cannot make changes for the whole cluster.
+          description: There are too many periods, or this node cannot make changes for the whole cluster.
           content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -3049,7 +3049,7 @@ components:
         no_shared_jobs: {type: boolean, description: "Such a peer has only jobs of its own, and counts as agreed."}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
         slow: {type: boolean, description: "The peer's connection to the voters is too slow to start Leader jobs. It owns a job only if no other node can."}
-        older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
+        older_version: {type: boolean, description: "The peer is older than the previous release. It is refused, and counts as unreachable."}
         certificate_renew_at: {$ref: "#/components/schemas/Instant"}
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:

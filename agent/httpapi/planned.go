@@ -5,13 +5,10 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -59,11 +56,6 @@ func (h *plannedRoutes) plan(w response, r *http.Request) error {
 	if err := h.local.checkCanChangeAllNodes(); err != nil {
 		return err
 	}
-	older, unknown := h.doubtfulNodes()
-	if len(older) > 0 {
-		return conflict("these nodes would ignore a planned " + string(p.Kind) + ": " + nodeList(older) +
-			"; upgrade them to version 0.10 or later, or try again if they have only just started")
-	}
 	p.By = tokenOf(r).author(p.By)
 	result, err := h.replicate(r, p)
 	if err != nil {
@@ -71,12 +63,8 @@ func (h *plannedRoutes) plan(w response, r *http.Request) error {
 	}
 	h.actions.record(r, planAction(p), nil)
 	result.Period = new(apiPeriod(p, h.now()))
-	switch {
-	case result.Warning != "":
-	case !h.durable && h.local.Config().Cluster == nil:
+	if result.Warning == "" && !h.durable && h.local.Config().Cluster == nil {
 		result.Warning = "the planned " + string(p.Kind) + " is lost if the agent stops, because the agent has no dataDir"
-	case len(unknown) > 0:
-		result.Warning = "versions before 0.10 ignore planned periods, and the version of these nodes is not known: " + nodeList(unknown)
 	}
 	return w.json(result)
 }
@@ -177,52 +165,6 @@ func (h *plannedRoutes) checkSubjectExists(p history.PlannedPeriod) error {
 
 // namesOneJob reports whether the Match of a period is a name instead of a pattern.
 func namesOneJob(p history.PlannedPeriod) bool { return p.Kind == history.PlannedPause && !p.Pattern }
-
-// doubtfulNodes returns the connected nodes that have not said that they apply planned periods. On a lease backend, a new
-// node may not have heard from a quiet node for a day, so the version of that node is unknown.
-func (h *plannedRoutes) doubtfulNodes() (older, unknown []string) {
-	view := h.local.View()
-	for _, node := range connectedNodes(view) {
-		switch report, hasReported := hostjobs.ReportOf(h.history.Host(node)); {
-		case report.Planning:
-		case !hasReported && view.Lease() != nil:
-			unknown = append(unknown, node)
-		default:
-			older = append(older, node)
-		}
-	}
-	return older, unknown
-}
-
-// connectedNodes returns the other nodes that answer. view may be nil.
-func connectedNodes(view *election.View) (nodes []string) {
-	if view == nil {
-		return nil
-	}
-	for _, p := range view.Peers() {
-		if p.Status.Fresh() && p.NodeName != view.NodeName() {
-			nodes = append(nodes, p.NodeName)
-		}
-	}
-	if lease := view.Lease(); lease != nil {
-		for _, other := range lease.Others {
-			if !lease.IsSilent(other.NodeName) {
-				nodes = append(nodes, other.NodeName)
-			}
-		}
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
-}
-
-// nodeList names the first few nodes.
-func nodeList(nodes []string) string {
-	const listed = 10
-	if len(nodes) > listed {
-		return strings.Join(nodes[:listed], ", ") + " and others"
-	}
-	return strings.Join(nodes, ", ")
-}
 
 func apiPeriod(p history.PlannedPeriod, now time.Time) api.PlannedPeriod {
 	out := api.PlannedPeriod{

@@ -33,7 +33,7 @@ func (n Local) Dispute() *health.Dispute {
 		jobSets[view.NodeName()] = own
 	}
 	for _, p := range view.Voters() {
-		if p.Status.Fresh() && p.Status != election.StatusSelf && !p.Older {
+		if p.Status.Fresh() && p.Status != election.StatusSelf {
 			jobSets[p.NodeName] = p.JobSetID
 		}
 	}

@@ -16,11 +16,14 @@ func (s *snapshot) findMembership() (m health.Membership) {
 	m = health.Membership{Static: !cluster.HasRoster(), Worker: s.view.Worker(), Confined: s.view.Confined()}
 	for _, host := range s.hosts {
 		switch {
-		case host.Worker, slices.Contains(s.runs.outsiders, host.Name):
+		case host.Worker:
 		case host.Down:
 			m.Missing = append(m.Missing, host.Name)
 			if host.Untrusted != "" {
 				m.Untrusted = append(m.Untrusted, host)
+			}
+			if host.TooOld {
+				m.TooOld = append(m.TooOld, host.Name)
 			}
 		default:
 			m.Present = append(m.Present, host.Name)
@@ -28,6 +31,7 @@ func (s *snapshot) findMembership() (m health.Membership) {
 	}
 	slices.Sort(m.Missing)
 	slices.Sort(m.Present)
+	slices.Sort(m.TooOld)
 	return m
 }
 

@@ -55,7 +55,6 @@ type Runs struct {
 	brief   bool   // api.Job.History stays empty
 
 	// The rest is set only with cluster scope.
-	outsiders     []string // see roster.Node.Outsiders
 	Reachable     func(node string) bool
 	heartbeatLost func(history.Run) bool // see Cluster
 }
@@ -74,16 +73,12 @@ func (in *Inspector) Runs(cluster bool) Runs {
 			}
 		}
 	}
-	outsiders := local.Members.Outsiders()
-	for _, node := range outsiders {
-		reached[node] = true
-	}
 	reachable := func(node string) bool { return reached[node] }
 	if view != nil && view.Lease() != nil { // the nodes of a lease do not ask each other
 		reachable = func(node string) bool { return !view.Lease().IsSilent(node) }
 	}
 	return Runs{
-		History: records, Cluster: true, Node: local.Name(), alone: local.Config().Cluster == nil, outsiders: outsiders,
+		History: records, Cluster: true, Node: local.Name(), alone: local.Config().Cluster == nil,
 		heartbeatLost: local.Cluster.HeartbeatLost, Reachable: reachable,
 	}
 }

@@ -17,7 +17,7 @@ import (
 // SelfReport returns what the other nodes must learn from this one.
 func (in *Inspector) SelfReport() health.SelfReport {
 	s := in.snapshot()
-	report := health.SelfReport{Troubles: in.ownTroubles(), Planning: true, Jobs: make(map[string]health.JobReport)}
+	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}

@@ -147,11 +147,8 @@ func (s *snapshot) gossipHosts() (hosts []health.Host) {
 			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero() && !p.Confined, LastSeen: p.LastSeen,
 			Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs,
 			Down: !s.runs.Reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
-			Away: s.local.Members.Away(name, p.Status), Untrusted: authenticationError(&p),
+			Away: s.local.Members.Away(name, p.Status), Untrusted: authenticationError(&p), TooOld: p.TooOld,
 		})
-	}
-	for _, name := range s.runs.outsiders {
-		hosts = append(hosts, health.Host{Name: name, TagsUnknown: true})
 	}
 	return hosts
 }

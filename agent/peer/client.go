@@ -23,10 +23,7 @@ const askTimeout = 5 * time.Second
 
 // Client sends requests to other nodes. It answers those for output from this node too, so that callers need not
 // know where a job ran.
-type Client struct {
-	Node
-	Members *roster.Node
-}
+type Client struct{ Node }
 
 // ask sends a request to another node and decodes the reply.
 func (c *Client) ask(ctx context.Context, node string, q request) (reply, error) {
@@ -38,12 +35,12 @@ func (c *Client) ask(ctx context.Context, node string, q request) (reply, error)
 		ctx, cancel = context.WithTimeout(ctx, askTimeout)
 		defer cancel()
 	}
-	data, err := c.send(ctx, node, q)
+	data, err := c.Replicator.Question(ctx, node, q)
 	if err != nil {
 		return reply{}, err
 	}
 	if data == nil {
-		return reply{}, unsupported(node, "this request")
+		return reply{}, emptyReply(node)
 	}
 	var out reply
 	err = json.Unmarshal(data, &out)
@@ -62,28 +59,14 @@ func (c *Client) checkConfinement(node string, q request) error {
 	return nil
 }
 
-// send uses the roster for a node that has no gossip session with this one.
-func (c *Client) send(ctx context.Context, node string, q request) (json.RawMessage, error) {
-	if !c.Members.Outside(node) {
-		return c.Replicator.Question(ctx, node, q)
-	}
-	body, err := json.Marshal(q)
-	if err != nil {
-		return nil, err
-	}
-	return c.Members.Ask(ctx, node, body)
-}
-
-// unsupported is the error for a node that has ignored a request.
-func unsupported(node, what string) error {
-	return fmt.Errorf("node %s runs a version that does not support %s", node, what)
-}
+// emptyReply is the error for a node that has ignored a request.
+func emptyReply(node string) error { return fmt.Errorf("node %s has sent an empty reply", node) }
 
 // askAll sends a request to all reachable peers concurrently. The reply of one that fails is empty.
 func (c *Client) askAll(ctx context.Context, q request) ([]string, []reply) {
-	nodes := c.Members.Outsiders()
+	var nodes []string
 	if view := c.Cluster.View(); view != nil {
-		listed := lists.Set(nodes)
+		listed := make(map[string]bool)
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() && !listed[p.NodeName] {
 				listed[p.NodeName] = true
@@ -131,7 +114,7 @@ func (c *Client) Apply(ctx context.Context, node string, q apply.Request) (apply
 		return apply.Reply{}, err
 	}
 	if out.Apply == nil {
-		return legacyApplyReply(node, q)
+		return apply.Reply{}, emptyReply(node)
 	}
 	return *out.Apply, nil
 }

@@ -8,21 +8,19 @@ import (
 )
 
 // codedErrors are the errors of a start that keep their identity between nodes. An error precedes those that it wraps.
-// Nodes up to version 0.3 send no code and compare the text, so that must not change.
 var codedErrors = []struct {
 	err  error
 	code string
-	text string
 }{
-	{scheduler.ErrMayHaveRun, api.CodeMayHaveRun, "this firing has already run, or it is too old to tell"},
-	{scheduler.ErrRan, api.CodeRan, "this firing has already run"},
+	{scheduler.ErrMayHaveRun, api.CodeMayHaveRun},
+	{scheduler.ErrRan, api.CodeRan},
 }
 
 // encodeFailure converts an error to a failed start.
 func encodeFailure(err error) api.Start {
 	for _, known := range codedErrors {
 		if errors.Is(err, known.err) {
-			return api.Start{State: api.StartFailed, Code: known.code, Reason: known.text}
+			return api.Start{State: api.StartFailed, Code: known.code, Reason: known.err.Error()}
 		}
 	}
 	return api.Start{State: api.StartFailed, Reason: err.Error()}
@@ -31,7 +29,7 @@ func encodeFailure(err error) api.Start {
 // decodeFailure returns the one of codedErrors that a start reports, or nil.
 func decodeFailure(start api.Start) error {
 	for _, known := range codedErrors {
-		if start.Code == known.code || start.Code == "" && start.Reason == known.text {
+		if start.Code == known.code {
 			return known.err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
@@ -20,8 +19,6 @@ type request struct {
 	Run     *RunRequest      `json:"order,omitempty"`   // start or cancel a job
 	Starts  bool             `json:"starts,omitempty"`  // would the node refuse a Run?
 	Pause   *nodePause       `json:"pause,omitempty"`   // pause or resume a job on that node alone
-	Records *relayedMessage  `json:"records,omitempty"` // its response is that of package replication, not a reply
-	Fleet   bool             `json:"fleet,omitempty"`   // what is the state of its jobs?
 	Loaded  bool             `json:"loaded,omitempty"`  // has its last reload failed?
 	Apply   *apply.Request   `json:"apply,omitempty"`   // a step of yacron2 apply
 	Archive *archive.Request `json:"archive,omitempty"` // which older records does the node have?
@@ -38,7 +35,6 @@ type reply struct {
 	Start       *api.Start             `json:"start,omitempty"` // the result of request.Run
 	NoStarts    bool                   `json:"no_starts,omitempty"`
 	Pause       *pauseResult           `json:"pause,omitempty"`
-	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
 	LoadFailed  bool                   `json:"load_failed,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 	Archive     archive.Reply          `json:"archive,omitzero"`

@@ -5,7 +5,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -27,8 +26,6 @@ type Node struct {
 type Cluster interface {
 	// View returns the newest view.
 	View() *election.View
-	// Fleet returns the job summaries of all nodes, this one first; false if the backend does not share them.
-	Fleet() ([]gossip.FleetNode, bool)
 	// AwaitPage reports whether a lease store accepts a matching page of this node's records before ctx ends.
 	AwaitPage(ctx context.Context, matches func(page []byte) bool) bool
 }

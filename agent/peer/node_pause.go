@@ -17,7 +17,7 @@ type nodePause struct {
 
 type pauseResult struct {
 	Refusal string `json:"refusal,omitempty"`
-	// WriteError is set if the change is in effect, but was not stored. Refusal then says so too, for older versions.
+	// WriteError is set if the change is in effect, but was not stored.
 	WriteError string `json:"write_error,omitempty"`
 }
 
@@ -34,7 +34,7 @@ func (c *Client) PauseOn(ctx context.Context, node string, pause history.Pause, 
 		return "", fmt.Errorf("node %s has not answered (%w), but the change may still take effect", node, err)
 	}
 	if out.Pause == nil {
-		return "", unsupported(node, "pauses from other nodes")
+		return "", emptyReply(node)
 	}
 	if out.Pause.WriteError != "" {
 		return "", &history.NotStoredError{Err: errors.New(out.Pause.WriteError)}
@@ -54,7 +54,7 @@ func (s *Server) pause(q nodePause) *pauseResult {
 	}
 	s.PauseChanged(q.Pause, q.Over)
 	if unstored, ok := errors.AsType[*history.NotStoredError](err); ok {
-		return &pauseResult{Refusal: err.Error(), WriteError: unstored.Err.Error()}
+		return &pauseResult{WriteError: unstored.Err.Error()}
 	}
 	return &pauseResult{}
 }

@@ -43,7 +43,7 @@ func (c *Client) OutputPage(ctx context.Context, run history.Run, q OutputQuery)
 	case err != nil:
 		return OutputPage{}, c.explain(run.Node, err)
 	case out.Output == nil:
-		return legacyOutputPage(run)
+		return OutputPage{}, emptyReply(run.Node)
 	}
 	return *out.Output, nil
 }

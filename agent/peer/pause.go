@@ -41,11 +41,6 @@ func (c *Client) unreached(view *election.View, reached []string, posted bool) (
 	} else if cluster := c.Config().Cluster; cluster != nil && cluster.Gossip != nil {
 		unreached = slices.Clone(cluster.Gossip.Peers)
 	}
-	for _, m := range c.Members.Status().Members {
-		if c.Members.Outside(m.Name) && !slices.Contains(reached, memberPrefix+m.Name) && !slices.Contains(unreached, m.Name) {
-			unreached = append(unreached, m.Name)
-		}
-	}
 	return unreached
 }
 

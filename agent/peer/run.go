@@ -46,7 +46,7 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 		return api.Start{}, fmt.Errorf("node %s has not answered (%w), but may still carry out the request: check the job's runs before you try again", node, err)
 	}
 	if out.Start == nil {
-		return api.Start{}, unsupported(node, "remote starts")
+		return api.Start{}, emptyReply(node)
 	}
 	return *out.Start, decodeFailure(*out.Start)
 }
@@ -61,8 +61,7 @@ func (c *Client) checkAnswers(ctx context.Context, node string) error {
 	return err
 }
 
-// RefusesStarts asks whether another node has web.remoteStart off. A node before version 0.5 does not tell, and counts
-// as allowing starts.
+// RefusesStarts asks whether another node has web.remoteStart off.
 func (c *Client) RefusesStarts(ctx context.Context, node string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()

@@ -21,9 +21,8 @@ const sampleTimeout = 45 * time.Second
 type sampleRequest struct {
 	Job  string      `json:"job,omitempty"` // "": onProblem
 	Hook report.Hook `json:"hook"`
-	// ID identifies the test. Version 0.5 sends no ID, and needs the result in the first reply.
-	ID   string `json:"id,omitempty"`
-	Poll bool   `json:"poll,omitempty"` // only ask for the result of that test
+	ID   string      `json:"id,omitempty"`   // identifies the test
+	Poll bool        `json:"poll,omitempty"` // only ask for the result of that test
 }
 
 // sampleResult has the answers of the receivers, or says why the node has sent nothing.
@@ -48,7 +47,7 @@ func (c *Client) Sample(ctx context.Context, node string, job *jobspec.Job, hook
 		case err != nil:
 			return nil, err
 		case out.Sample == nil:
-			return nil, unsupported(node, "remote tests")
+			return nil, emptyReply(node)
 		case out.Sample.Refusal != "":
 			return nil, errors.New(out.Sample.Refusal)
 		case !out.Sample.Pending:
@@ -80,20 +79,17 @@ func (s *Server) sample(q sampleRequest) *sampleResult {
 		return &sampleResult{Refusal: "it does not have the job"}
 	}
 	s.Logger.Info("test report for another node", "job", q.Job, "hook", q.Hook)
-	if q.ID == "" {
-		return s.sendSample(status.Job, q.Hook, runTimeout)
-	}
-	s.samples.start(q.ID, func() *sampleResult { return s.sendSample(status.Job, q.Hook, sampleTimeout) })
+	s.samples.start(q.ID, func() *sampleResult { return s.sendSample(status.Job, q.Hook) })
 	return s.samples.await(q.ID)
 }
 
-func (s *Server) sendSample(job *jobspec.Job, hook report.Hook, timeout time.Duration) *sampleResult {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+func (s *Server) sendSample(job *jobspec.Job, hook report.Hook) *sampleResult {
+	ctx, cancel := context.WithTimeout(context.Background(), sampleTimeout)
 	defer cancel()
 	answers := s.Sample(ctx, job, hook)
 	for i := range answers {
 		if ctx.Err() != nil && !answers[i].Delivered {
-			answers[i].Answer += fmt.Sprintf(" (a test through another node ends after %s)", timeout)
+			answers[i].Answer += fmt.Sprintf(" (a test through another node ends after %s)", sampleTimeout)
 		}
 	}
 	return &sampleResult{Answers: answers}

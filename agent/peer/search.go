@@ -34,7 +34,7 @@ func (c *Client) Search(ctx context.Context, text string, among JobPatterns) (fo
 	_, replies := c.askAll(ctx, request{Search: text, Among: among})
 	own.Wait()
 	for _, out := range replies {
-		found = append(found, dropLegacyMatches(out.Found, among)...)
+		found = append(found, out.Found...)
 	}
 	return found
 }

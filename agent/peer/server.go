@@ -40,9 +40,6 @@ func (s *Server) Answer(from string, body json.RawMessage) (json.RawMessage, err
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}
-	if q.Records != nil {
-		return s.Replicator.Serve(memberPrefix+from, q.Records.Body)
-	}
 	commits := q.Apply != nil && q.Apply.Commit != ""
 	if commits && (from == "" || s.IsWorker(from)) {
 		return nil, apply.ErrWorker
@@ -76,10 +73,6 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 		return reply{Sample: s.sample(*q.Sample)}, nil
 	case !q.Drained.IsZero():
 		return reply{}, s.confirmDrain(from, q.Drained)
-	case q.Fleet:
-		if nodes, ok := s.Cluster.Fleet(); ok {
-			return reply{Fleet: &nodes[0]}, nil
-		}
 	case q.Loaded:
 		return reply{LoadFailed: s.ReloadFailed()}, nil
 	case q.Apply != nil:

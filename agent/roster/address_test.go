@@ -23,7 +23,13 @@ import (
 type site struct {
 	t          *testing.T
 	identities map[string]*Identity
-	nodes      sync.Map // address → *Node
+	nodes      sync.Map // address → server
+}
+
+// server is a Node, or a node of a different version.
+type server interface {
+	TLSConfig(*tls.ClientHelloInfo) *tls.Config
+	Serve(context.Context, *tls.Conn)
 }
 
 func newSite(t *testing.T, voters string) *site {
@@ -43,13 +49,13 @@ func (s *site) dial(_ context.Context, _, address string) (net.Conn, error) {
 	if !ok {
 		return nil, errors.New("no route")
 	}
-	n := found.(*Node)
+	n := found.(server)
 	port := bufconn.Listen(16 << 10) // with net.Pipe, both ends of a failed handshake would block in a write
 	go func() {
-		server, _ := port.Accept()
-		defer server.Close()
+		accepted, _ := port.Accept()
+		defer accepted.Close()
 		config := n.TLSConfig(&tls.ClientHelloInfo{SupportedProtos: []string{Protocol}})
-		conn := tls.Server(server, config)
+		conn := tls.Server(accepted, config)
 		if conn.Handshake() == nil {
 			n.Serve(s.t.Context(), conn)
 		}

@@ -104,23 +104,16 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 	return nil
 }
 
-// addApplicant calls Roster.admit, and also checks that the program versions of the applicant and the members are
-// compatible.
+// addApplicant calls Roster.admit, and also checks the applicant's version.
 func (n *Node) addApplicant(r *Roster, key Key, request *message) error {
 	a := request.Join
-	sizeBefore := len(r.Members)
 	if err := r.admit(Member{Name: a.Name, Key: key, Address: a.Address}, a.Secret, n.cfg.Now()); err != nil {
 		return err
 	}
-	if r.byKey(key).Confined && n.checkNoVersion04(r) != nil { // That error names a member.
-		return Refusal("a member runs a version that does not support confined workers: upgrade that member first")
+	if request.senderIsTooOld() {
+		return refuseTooOld(a.Name, request.Program)
 	}
-	if sizeBefore <= smallRoster && len(r.Members) > smallRoster {
-		if err := n.checkNoVersion08(r, key); err != nil {
-			return err
-		}
-	}
-	return r.checkApplicantVersion(key, request, n.cfg.Now())
+	return nil
 }
 
 // commitJoin stores a new member. predecessor is the member whose name the new member takes over with a reusable
@@ -147,7 +140,7 @@ func (n *Node) commitJoin(ctx context.Context, m Member, predecessor *Member, re
 	if err != nil {
 		return err
 	}
-	n.recordProgram(m.Key, request)
+	n.recordVersion(m.Key, request)
 	n.cfg.Joined(m.Name, m.Address)
 	return nil
 }

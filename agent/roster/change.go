@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -129,7 +128,7 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	if err != nil && !removedItself {
 		return nil, err
 	}
-	behind = slices.DeleteFunc(n.broadcast(ctx, reached), func(other string) bool { return other == name })
+	behind = slices.DeleteFunc(n.broadcast(ctx), func(other string) bool { return other == name })
 	// Wait until the store has dropped the removed node, which counts as failed until then. A node that has removed
 	// itself cannot observe this change, and does not wait.
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
@@ -141,10 +140,9 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	return behind, nil
 }
 
-// broadcast sends the roster to all members, and returns the names of the members that do not answer. reached is the
-// result of an earlier pollMembers; those members get more time to answer.
-func (n *Node) broadcast(ctx context.Context, reached map[string]string) (behind []string) {
-	synced := n.pollMembers(ctx, slices.Collect(maps.Keys(reached))...)
+// broadcast sends the roster to all members, and returns the names of the members that do not answer.
+func (n *Node) broadcast(ctx context.Context) (behind []string) {
+	synced := n.pollMembers(ctx)
 	if s := n.state.Load(); s.Identity != nil {
 		for _, m := range s.Roster.dialable() {
 			if _, ok := synced[m.Name]; !ok {
@@ -168,6 +166,9 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	reached := n.pollMembers(ctx) // this also gets the newest roster that a survivor has
 	s, err := n.member()
 	if err != nil {
+		return nil, nil, err
+	}
+	if err := n.checkNoneTooOld(s.Roster); err != nil {
 		return nil, nil, err
 	}
 	answers := func(name string) bool { _, ok := reached[name]; return ok }
@@ -200,6 +201,6 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	r.recover(s.Name, survivors, n.cfg.Now())
 	n.log.Warn("recovering: continuing without a majority of the former members", "lost", strings.Join(lost, ","))
 	_ = n.adopt(r, false) // Status reports a failed write
-	n.broadcast(ctx, reached)
+	n.broadcast(ctx)
 	return survivors, lost, nil
 }

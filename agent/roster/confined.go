@@ -59,7 +59,7 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 	}
 
 	n.absences.restart(from.Key) // "join -if-needed" has asked, and the agent may be about to start.
-	n.recordProgram(from.Key, request)
+	n.recordVersion(from.Key, request)
 	if election.Printable(request.JobSet, maxName) {
 		n.contacts.update(from.Key, func(r *result) { r.jobSet = request.JobSet })
 	}

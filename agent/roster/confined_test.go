@@ -208,24 +208,3 @@ func TestInvalidTerms(t *testing.T) {
 		}
 	})
 }
-
-func TestNewOptionsNeedVersion05(t *testing.T) {
-	withCluster(t, func(t *testing.T, f *testCluster) {
-		token := f.invite("v", Terms{Confined: true})
-		if f.roster().Invitations[0].Hash == hash(token.Secret) {
-			t.Error("version 0.4 would admit a trusted worker")
-		}
-		older := &message{Program: "0.4.0", KnowsWorkers: true}
-		wantError(t, f.roster().checkApplicantVersion("", older, time.Now()), "upgrade this node")
-		f.stop(f.c)
-		pass(time.Second)
-		f.a.recordProgram(f.c.Seat().Key, older)
-		for _, terms := range []Terms{{Confined: true}, {Tags: []string{"web"}}, {Worker: true, RemoveAfter: time.Hour}} {
-			_, err := f.tryInvite("w", terms)
-			wantError(t, err, "c runs version 0.4.0")
-		}
-		wantError(t, f.a.Tag(t.Context(), "b", []string{"web"}), "c runs version 0.4.0")
-		_, err := f.tryJoin("v", token)
-		wantError(t, err, "upgrade that member first")
-	})
-}

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
@@ -31,7 +30,8 @@ type result struct {
 	ahead    time.Duration // see message
 	asWorker bool          // see message
 
-	reachesMajority bool // see message
+	reachesMajority bool   // see message
+	version         string // the program version in the member's latest request or answer
 
 	synced bool // an exchange has succeeded since the last change on this node
 	next   time.Time
@@ -40,7 +40,6 @@ type result struct {
 
 	hint     string        // on a confined worker: the voter's hint before the exchange
 	requests *rate.Limiter // limits a confined worker; nil before its first request
-	version  string        // the program version of a confined worker
 
 	duplicate   string // message.Duplicate of the newest request that had one
 	duplicateAt time.Time
@@ -104,7 +103,7 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	var tasks []func()
 	pause = exchangeEvery
 	for _, m := range s.Roster.Members {
-		if m.Confined || s.leavesToVoters(m, cluster.Connected) {
+		if m.Confined || n.leavesToVoters(s, m, cluster.Connected) {
 			continue
 		}
 		watched := m.Vote && s.own().Vote && slices.Contains(cluster.Agreed, m.Name)
@@ -213,6 +212,9 @@ func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*messa
 	case err != nil:
 	case answer.Removed && s.Confined:
 		n.retire(s.self)
+	case answer.senderIsTooOld():
+		n.recordVersion(m.Key, answer)
+		return nil, errTooOld
 	default:
 		n.applyMessage(ctx, m.Key, answer)
 	}
@@ -237,7 +239,7 @@ func (n *Node) describe(m *message, to *Member) {
 		m.Duplicate = s.Address
 		return
 	}
-	m.ReachesMajority = s.Roster.hasMajority(append([]string{s.Name}, n.cfg.Cluster().Connected...))
+	m.ReachesMajority = n.reachesMajority(s)
 	if own := s.Roster.byKey(s.self); own != nil && own.Vote && !to.Vote {
 		m.Settings = n.cfg.Settings.Values()
 	}
@@ -246,9 +248,14 @@ func (n *Node) describe(m *message, to *Member) {
 	}
 }
 
+// reachesMajority returns message.ReachesMajority. This node must be a member.
+func (n *Node) reachesMajority(s *state) bool {
+	return s.Roster.hasMajority(append([]string{s.Name}, n.cfg.Cluster().Connected...))
+}
+
 // applyMessage applies the roster and the settings in a member's message, as far as the member is trusted.
 func (n *Node) applyMessage(ctx context.Context, from Key, m *message) {
-	n.recordProgram(from, m)
+	n.recordVersion(from, m)
 	if s := n.state.Load(); n.distrusts(ctx, s, from, m) {
 		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports a failed write
 		return
@@ -257,39 +264,6 @@ func (n *Node) applyMessage(ctx context.Context, from Key, m *message) {
 	if n.state.Load().IsMember() && m.Settings != nil {
 		_ = n.cfg.Settings.Take(ctx, m.Settings) // the next exchange sends the settings again
 	}
-}
-
-// program describes the version of yacron2 that a member runs.
-type program struct {
-	version  string
-	legacy   bool // the version does not support workers
-	before05 bool // the version does not support confined workers
-	before09 bool // the version rejects a roster with more than smallRoster members
-}
-
-// recordProgram records the program version of a message's sender.
-func (n *Node) recordProgram(from Key, m *message) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	s := *n.state.Load()
-	if !s.IsMember() || s.Roster.byKey(from) == nil || !election.Printable(m.Program, maxName) {
-		return
-	}
-	if s.Roster.byKey(from).Confined { // The claims of a confined worker must not block a change.
-		n.contacts.update(from, func(r *result) { r.version = m.Program })
-		return
-	}
-	p := program{version: m.Program, legacy: !m.KnowsWorkers, before05: !m.KnowsConfined, before09: !m.KnowsLargeRosters}
-	if s.programs[from] == p {
-		return
-	}
-	programs := make(map[Key]program)
-	maps.Copy(programs, s.programs)
-	maps.DeleteFunc(programs, func(key Key, _ program) bool { return s.Roster.byKey(key) == nil })
-	programs[from] = p
-	s.programs = programs
-	n.state.Store(&s)
-	n.Changed()
 }
 
 // handleExchange applies an exchange that a member has started. If the member has changed or was unreachable, this node
@@ -309,9 +283,8 @@ func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
 }
 
 // pollMembers exchanges rosters with all members except confined workers. It returns the job-set IDs of this node and
-// of the members that answer, by name. The members in expected are retried for longer, because version 0.3 restarts its
-// listener when it gets or loses its vote.
-func (n *Node) pollMembers(ctx context.Context, expected ...string) (jobSets map[string]string) {
+// of the members that answer, by name.
+func (n *Node) pollMembers(ctx context.Context) (jobSets map[string]string) {
 	s := n.state.Load()
 	jobSets = map[string]string{s.Node: s.JobSet}
 	if s.Identity == nil {
@@ -319,11 +292,7 @@ func (n *Node) pollMembers(ctx context.Context, expected ...string) (jobSets map
 	}
 	var mu sync.Mutex
 	lists.Parallel(s.Roster.dialable(), func(_ int, m Member) {
-		timeout := 5 * retryPause
-		if slices.Contains(expected, m.Name) {
-			timeout = exchangeTimeout
-		}
-		waiting, cancel := context.WithTimeout(ctx, timeout)
+		waiting, cancel := context.WithTimeout(ctx, 5*retryPause)
 		defer cancel()
 		if m.Key != s.self && retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
 			mu.Lock()

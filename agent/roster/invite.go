@@ -30,8 +30,8 @@ type Invitation struct {
 	RemoveAfter time.Duration `json:"remove_after,omitempty"`
 }
 
-// hashOf returns what the invitation stores of a token's secret. Version 0.4 ignores Confined, and would admit a
-// trusted worker. The prefix makes that version reject every secret for a confined invitation.
+// hashOf returns what the invitation stores of a token's secret. The prefix is part of the stored format of the
+// roster.
 func (i Invitation) hashOf(secret string) string {
 	if i.Confined {
 		return "confined:" + hash(secret)
@@ -114,9 +114,8 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 	}
 
 	asked := terms.invitation(name, n.cfg.Now())
-	needsVersions := asked.needsVersion05() || asked.Worker && !s.Roster.hasWorkers()
 	var reached map[string]string
-	if terms.Replace || needsVersions {
+	if terms.Replace {
 		reached = n.pollMembers(ctx)
 	}
 	err = n.change(ctx, func(r *Roster) error {
@@ -126,9 +125,6 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 				return err
 			}
 		}
-		if err := n.checkVersionsFor(asked, r); err != nil {
-			return err
-		}
 		made.Hash = made.hashOf(t.Secret)
 		t.Contacts = r.tokenContacts(s.Name)
 		return r.invite(made, n.cfg.Now())
@@ -137,7 +133,7 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 		return "", Invitation{}, nil, err
 	}
 	if terms.Replace {
-		behind = n.broadcast(ctx, reached)
+		behind = n.broadcast(ctx)
 	}
 	t.Confined = made.Confined
 	t.Reusable = made.Reusable()

@@ -105,6 +105,8 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 			return nil, stalledError{err}
 		case errors.Is(err, errUnknown), err == nil && answer.Roster == nil:
 			return nil, errToken
+		case err == nil && !commit && answer.senderIsTooOld():
+			return nil, refuseTooOld(cmp.Or(to.Name, to.Address), answer.Program)
 		case err == nil && !commit && answer.ahead.Abs() > election.ClockSkew:
 			return nil, refuse("the clocks of this machine and of %s differ by %v, and at most %v are allowed: synchronize them",
 				to.Address, answer.ahead.Abs().Round(100*time.Millisecond), election.ClockSkew)
@@ -194,8 +196,8 @@ func askAnyPatiently(ctx context.Context, members []contact, ask func(contact) (
 	return by, answer, err
 }
 
-// askAny asks the members in turn, and returns the first answer. It retries for a while, because a member restarts its
-// listener when it gets or loses its vote.
+// askAny asks the members in turn, and returns the first answer. It retries for a while, because a member may be
+// restarting.
 func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (by contact, answer *message, err error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
@@ -204,7 +206,7 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 		for _, by = range members {
 			answer, err = ask(by)
 			switch {
-			case errors.Is(err, errToken), errors.Is(err, errSmallRosterFull): // A different member may be more up to date.
+			case errors.Is(err, errToken): // A different member may be more up to date.
 				refusal = err
 			case err == nil, errors.As(err, new(Refusal)):
 				return true

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -27,76 +26,6 @@ func fill(r *Roster, size int, confined bool) {
 		}
 		r.Members = append(r.Members, m)
 	}
-}
-
-// fill adds confined workers until the cluster has a number of members.
-func (f *testCluster) fill(size int) {
-	require.NoError(f.t, f.a.change(f.t.Context(), func(r *Roster) error {
-		fill(r, size, true)
-		return nil
-	}))
-	pass(time.Second)
-}
-
-// forgetProgram has the effect of a restart during which a member is down.
-func (n *Node) forgetProgram(key Key) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	s := *n.state.Load()
-	s.programs = maps.Clone(s.programs)
-	delete(s.programs, key)
-	n.state.Store(&s)
-}
-
-// version08 is a message from a member of that version.
-var version08 = message{Program: "0.8.0", KnowsWorkers: true, KnowsConfined: true}
-
-func TestClusterGrowsBeyond256OnlyAfterTheUpgrade(t *testing.T) {
-	withCluster(t, func(t *testing.T, f *testCluster) {
-		token := f.invite("w*", Terms{Confined: true, Reusable: true})
-		f.fill(smallRoster - 1)
-		keyOfB, keyOfC := f.b.Seat().Key, f.c.Seat().Key
-		f.stop(f.b)
-		f.stop(f.c)
-		pass(time.Second)
-		f.a.recordProgram(keyOfB, &version08)
-		f.a.forgetProgram(keyOfC)
-		commit := func(name string) error {
-			_, err := f.send(newIdentity(name), &message{Join: &application{Name: name, Secret: token.Secret, Commit: true}})
-			return err
-		}
-
-		require.NoError(t, commit("w256"))
-		assert.ErrorContains(t, commit("w257"), "upgrade, start or remove b (version 0.8.0), c (does not answer)")
-
-		upgraded := &message{Program: "0.9.0", KnowsWorkers: true, KnowsConfined: true, KnowsLargeRosters: true}
-		f.a.recordProgram(keyOfB, upgraded)
-		f.a.recordProgram(keyOfC, upgraded)
-		f.a.recordProgram(f.roster().byName("w256").Key, &version08)
-		require.NoError(t, commit("w257"), "a confined worker of version 0.8 should be no obstacle")
-
-		f.a.forgetProgram(keyOfC)
-		assert.NoError(t, commit("w258"), "a large cluster should grow while a member is down")
-	})
-}
-
-func TestLargeClusterAdmitsVersion08OnlyAsAConfinedWorker(t *testing.T) {
-	r := rosterOf("abc", "d")
-	fill(r, smallRoster, true)
-	ordinary, confined := r.byName("d").Key, r.Members[smallRoster-1].Key
-	assert.NoError(t, r.checkApplicantVersion(ordinary, &version08, noon), "as member 256")
-
-	fill(r, smallRoster+1, true)
-	assert.ErrorIs(t, r.checkApplicantVersion(ordinary, &version08, noon), errVersion08, "as member 257")
-	assert.NoError(t, r.checkApplicantVersion(confined, &version08, noon), "as a confined worker")
-}
-
-// A voter of version 0.8 does not say which members must be upgraded.
-func TestJoinPrefersTheRefusalOfAnUpgradedVoter(t *testing.T) {
-	refusals := map[string]error{"old": errSmallRosterFull, "new": Refusal("upgrade old")}
-	ask := func(to contact) (*message, error) { return nil, refusals[to.Name] }
-	_, _, err := askAny(t.Context(), []contact{{Name: "old"}, {Name: "new"}}, ask)
-	assert.Equal(t, refusals["new"], err)
 }
 
 func TestLimitsOfTheMembers(t *testing.T) {

@@ -68,7 +68,7 @@ func (n *Node) Leave(ctx context.Context) error {
 func (n *Node) askToLeave(ctx context.Context, s *state, voter *Member) error {
 	answer, err := n.cfg.Dial.call(ctx, s.cert, voter.contact(), &message{Leave: true, ListedIn: s.listedIn()}, n.cfg.Now)
 	if err == nil && !answer.Removed {
-		return refuse("%s runs version %s, which does not support cluster leave: use yacron2 cluster remove %s on that node", voter.Name, answer.Program, s.Name)
+		return fmt.Errorf("%s has ignored the request", voter.Name)
 	}
 	return err
 }

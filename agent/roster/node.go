@@ -108,10 +108,9 @@ type state struct {
 	*Identity // nil if the node has no identity
 	self      Key
 	cert      tls.Certificate
-	problem   string          // why there is no identity
-	unsaved   error           // why the identity file is out of date
-	programs  map[Key]program // of the members that have sent a message to this process, except confined workers
-	departing bool            // see BeginLeave
+	problem   string // why there is no identity
+	unsaved   error  // why the identity file is out of date
+	departing bool   // see BeginLeave
 	addressClaim
 }
 

@@ -93,7 +93,6 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 		pass(time.Minute)
 		s := f.a.state.Load()
 		assert.Empty(t, s.Roster.Removed, "remembered keys of removed members")
-		assert.LessOrEqual(t, len(s.programs), 3, "remembered program versions")
 		assert.LessOrEqual(t, len(f.a.contacts.results), 3, "remembered contacts")
 		assert.Empty(t, f.a.absences.away, "remembered absences")
 	})

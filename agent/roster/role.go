@@ -50,10 +50,6 @@ func (n *Node) IsWorker(name string) bool {
 	return s.IsMember() && s.Roster.byName(name).isWorker()
 }
 
-func (r *Roster) hasWorkers() bool {
-	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Worker })
-}
-
 // demote makes a member a worker, under the rules of remove. A voter keeps answering until the store has removed it
 // from its own member list.
 func (r *Roster) demote(name string, force bool, store register.Members, jobSets map[string]string) error {
@@ -95,12 +91,7 @@ func (n *Node) Demote(ctx context.Context, name string, force bool) error {
 		return err
 	}
 	reached := n.pollMembers(ctx)
-	err = n.change(ctx, func(r *Roster) error {
-		if err := n.checkWorkersKnown(r); err != nil {
-			return err
-		}
-		return r.demote(name, force, n.cfg.Cluster().Store, reached)
-	})
+	err = n.change(ctx, func(r *Roster) error { return r.demote(name, force, n.cfg.Cluster().Store, reached) })
 	// A node that demotes itself may learn from a member that an unconfirmed attempt has succeeded. For other
 	// members, this node's copy of the roster proves nothing, because the copy may predate a promotion.
 	hasDemotedItself := name == self.Name && n.IsWorker(name)
@@ -156,12 +147,12 @@ func (n *Node) distrusts(ctx context.Context, s *state, from Key, m *message) bo
 // leavesToVoters reports whether this worker can skip the exchange with the worker m, because the voters send each
 // change to both workers. Otherwise a change would cost a handshake for each pair of workers. Connected workers still
 // make one exchange, to learn each other's program version.
-func (s *state) leavesToVoters(m Member, connected []string) bool {
+func (n *Node) leavesToVoters(s *state, m Member, connected []string) bool {
 	if !m.isWorker() || !s.IsWorker() || m.Key == s.self {
 		return false
 	}
 	isConnected := func(name string) bool { return slices.Contains(connected, name) }
-	_, known := s.programs[m.Key]
+	known := n.contacts.get(m.Key).version != ""
 	return slices.ContainsFunc(s.Roster.voters(), isConnected) && (known || !isConnected(m.Name))
 }
 

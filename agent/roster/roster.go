@@ -55,8 +55,7 @@ type Member struct {
 	// Worker is set if an operator has decided that the member gets no vote. Other members act as workers until they
 	// get their vote.
 	Worker bool `json:"worker,omitempty"`
-	// Confined is set for a worker that the other members do not trust. Such a worker has no Address, so version 0.4
-	// rejects the roster.
+	// Confined is set for a worker that the other members do not trust. Such a worker has no Address.
 	Confined bool `json:"confined,omitempty"`
 
 	Tags        []string      `json:"tags,omitempty"`         // in addition to the configured tags; the slice is never edited

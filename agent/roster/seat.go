@@ -74,12 +74,9 @@ func (s *state) seat() Seat {
 		case m.Confined:
 			seat.Confined[m.Name] = m.Tags
 			seat.keys = append(seat.keys, m.Key)
-		case m.Key == s.self:
-		case !s.outside(&m):
+		case m.Key != s.self:
 			seat.Peers[m.Address] = m.Name
 			seat.keys = append(seat.keys, m.Key)
-		case m.Vote:
-			seat.Barred = "this node has no vote, and " + m.Name + " runs a version that does not support workers"
 		}
 	}
 	return seat

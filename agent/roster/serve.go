@@ -69,10 +69,13 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 	case from.Confined:
 		err = n.serveConfined(ctx, conn, *from, answer)
 	default:
-		err = n.serveMember(ctx, conn, s.Roster, from, answer)
+		err = n.serveMember(ctx, conn, from, answer)
 	}
 	if err != nil {
-		answer = &message{Error: err.Error(), Refused: errors.As(err, new(Refusal)), Later: errors.As(err, new(postponement))}
+		answer = &message{
+			Error: err.Error(), Refused: errors.As(err, new(Refusal)), Later: errors.As(err, new(postponement)),
+			UnknownKey: errors.Is(err, errUnknown),
+		}
 	}
 	answer.Answered = n.cfg.Now()
 	if answer.Removed {
@@ -112,18 +115,18 @@ func (n *Node) allowsUnknownKey(request *message) bool {
 }
 
 // serveMember reads and answers the request of a member that is not confined.
-func (n *Node) serveMember(ctx context.Context, conn io.Reader, r *Roster, from *Member, answer *message) error {
+func (n *Node) serveMember(ctx context.Context, conn io.Reader, from *Member, answer *message) error {
 	request, err := readMessage(conn, maxMessage)
 	answer.Received = n.cfg.Now()
 	switch {
 	case err != nil:
-	case !request.KnowsConfined && !request.Removed && r.hasConfined(): // A removal notice has no version.
-		n.recordProgram(from.Key, request)
-		err = errVersion04
 	case request.Join != nil:
 		err = n.admit(ctx, from.Key, request, answer)
 	case request.Leave:
 		err = n.removeOnRequest(ctx, *from, answer)
+	case request.senderIsTooOld():
+		n.recordVersion(from.Key, request)
+		n.answerTooOld(answer)
 	case request.Body != nil:
 		answer.Body, err = n.cfg.Answer(from.Name, request.Body)
 	default:

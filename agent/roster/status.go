@@ -1,7 +1,6 @@
 package roster
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -73,7 +72,7 @@ func (n *Node) Status() (out Status) {
 		if m.Key == s.self {
 			r = result{roster: s.Roster, jobSet: s.JobSet, asWorker: s.AsWorker}
 		} else if m.isWorker() && s.IsWorker() {
-			r = result{} // The result is outdated; see leavesToVoters.
+			r = result{version: r.version} // The result is outdated; see leavesToVoters.
 		}
 		results[m.Key] = r
 		isRespondingVoter := m.Vote && r.roster != nil
@@ -87,7 +86,7 @@ func (n *Node) Status() (out Status) {
 	out.Members = make([]MemberStatus, 0, len(s.Roster.Members))
 	for _, m := range s.Roster.Members {
 		r := results[m.Key]
-		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: cmp.Or(r.version, s.programs[m.Key].version)}
+		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: r.version}
 		status.Foreign = s.Roster.isForeignAgent(r.err)
 		if m.Key == s.self {
 			status.Version = version.Version
@@ -117,10 +116,6 @@ func (s *state) note(m Member, r result, jobSet string) string {
 		return "is giving up its vote, because a cluster with two voters is no more fault-tolerant than a cluster with one"
 	case !m.hasAddress():
 		return "has no known address, because another member now uses its old address: start the node with a new address, or remove it"
-	case r.err != nil && s.outside(&m): // gossip reports on the others
-		return "is unreachable: " + r.err.Error()
-	case s.programs[m.Key].before05 && s.Roster.hasConfined():
-		return "is refused, because its version does not support confined workers: upgrade it"
 	case r.roster != nil && r.roster.compare(s.Roster) < 0:
 		return "is behind: it has an older member list"
 	case m.Vote, m.Worker, r.err != nil:

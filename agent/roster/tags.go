@@ -31,16 +31,10 @@ func (n *Node) Tag(ctx context.Context, name string, tags []string) error {
 	if err := checkTags(tags); err != nil {
 		return err
 	}
-	n.pollMembers(ctx) // updates the program versions of the members
 	return n.change(ctx, func(r *Roster) error {
 		m := r.byName(name)
 		if m == nil {
 			return refuse("the cluster has no member %q", name)
-		}
-		if len(tags) > 0 {
-			if err := n.checkVersion05(r); err != nil {
-				return err
-			}
 		}
 		m.Tags = tags
 		return nil

@@ -40,7 +40,7 @@ type Token struct {
 
 // contact is a member's address, and the public key that the member must present.
 type contact struct {
-	Name    string `json:"n,omitempty"` // set from version 0.8 on
+	Name    string `json:"n,omitempty"` // may be empty
 	Address string `json:"a"`
 	Key     Key    `json:"k"`
 }

@@ -40,22 +40,19 @@ type message struct {
 	Protocol int    `json:"protocol"`
 	Program  string `json:"program,omitempty"` // the sender's version of yacron2
 	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
+	featureFlags
 
 	Roster   *Roster           `json:"roster,omitempty"`
 	JobSet   string            `json:"job_set,omitempty"`
 	Settings map[string][]byte `json:"settings,omitempty"` // from a node with a vote to one without
 	Body     json.RawMessage   `json:"body,omitempty"`     // see Node.Ask
 
-	KnowsWorkers bool `json:"knows_workers,omitempty"` // set from version 0.4 on
-	AsWorker     bool `json:"as_worker,omitempty"`     // see Options
+	AsWorker bool `json:"as_worker,omitempty"` // see Options
 
-	// ReachesMajority says that gossip connects the sender with a majority of the voters. It is set from version 0.5 on.
+	// ReachesMajority says that gossip connects the sender with a majority of the voters.
 	ReachesMajority bool `json:"reaches_majority,omitempty"`
 
-	KnowsConfined bool `json:"knows_confined,omitempty"` // set from version 0.5 on
-	Leave         bool `json:"leave,omitempty"`          // the sender is a worker, and asks for its removal
-	// KnowsLargeRosters says that the sender accepts more than smallRoster members. It is set from version 0.9 on.
-	KnowsLargeRosters bool `json:"knows_large_rosters,omitempty"`
+	Leave bool `json:"leave,omitempty"` // the sender is a worker, and asks for its removal
 	// ListedIn is the version of a confined sender's extract; see Roster.hasDropped.
 	ListedIn *rosterVersion `json:"listed_in,omitempty"`
 	// Away is the result of Node.absent, between voters.
@@ -69,11 +66,12 @@ type message struct {
 	Signers      []byte       `json:"signers,omitempty"` // see Token.Signers
 
 	// Only in answers.
-	Error    string    `json:"error,omitempty"`
-	Refused  bool      `json:"refused,omitempty"` // Error is a Refusal
-	Later    bool      `json:"later,omitempty"`   // Error is a postponement
-	Received time.Time `json:"received,omitzero"`
-	Answered time.Time `json:"answered,omitzero"`
+	Error      string    `json:"error,omitempty"`
+	Refused    bool      `json:"refused,omitempty"`     // Error is a Refusal
+	Later      bool      `json:"later,omitempty"`       // Error is a postponement
+	UnknownKey bool      `json:"unknown_key,omitempty"` // Error is errUnknown
+	Received   time.Time `json:"received,omitzero"`
+	Answered   time.Time `json:"answered,omitzero"`
 
 	// ahead is a lower bound on how far the answering node's clock is ahead of this node's clock. It is negative if
 	// that clock is behind.
@@ -92,9 +90,7 @@ func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
 		m.Program = version.Version
-		m.KnowsWorkers = true
-		m.KnowsConfined = true
-		m.KnowsLargeRosters = true
+		m.featureFlags = allFeatureFlags
 	}
 	return json.NewEncoder(conn).Encode(m)
 }
@@ -128,7 +124,7 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 }
 
 var (
-	errUnknown = errors.New("it does not know this node's key") // other nodes compare this text
+	errUnknown = errors.New(unknownKeyText)
 	errNoVoter = errors.New("it has no vote")
 )
 
@@ -232,7 +228,7 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 		return nil, Refusal(answer.Error)
 	case answer.Later:
 		return nil, postponement(answer.Error)
-	case answer.Error == errUnknown.Error():
+	case answer.UnknownKey, answer.isUnknownKeyOfPrevious():
 		return nil, errUnknown
 	case answer.Error != "":
 		return nil, errors.New(answer.Error)
