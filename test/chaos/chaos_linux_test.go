@@ -38,6 +38,8 @@ func TestChaos(t *testing.T) {
 	if err != nil {
 		t.Fatalf("CHAOS_SEED must be a number: %v", err)
 	}
+	all := new(results)
+	t.Cleanup(func() { t.Logf("results:\n%s", all) })
 	for _, name := range setups {
 		s, err := parseSetup(name)
 		if err != nil {
@@ -47,18 +49,18 @@ func TestChaos(t *testing.T) {
 			t.Parallel()
 			seed := cmp.Or(first, 1+rand.Uint64N(1e9))
 			if s.soak {
-				check(t, s, seed, duration)
+				check(t, s, seed, duration, all)
 				return
 			}
 			for left := duration; left > 0; left, seed = left-longestRun, seed+1 {
-				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { check(t, s, seed, min(left, longestRun)) })
+				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { check(t, s, seed, min(left, longestRun), all) })
 			}
 		})
 	}
 }
 
-// check makes one run, and keeps its evidence if it fails.
-func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
+// check makes one run, adds its result to all, and keeps its evidence if it fails.
+func check(t *testing.T, s setup, seed uint64, duration time.Duration, all *results) {
 	s = s.withProblems(duration)
 	r := newRun(t, s, s.binary(t))
 	var e *judge.Evidence
@@ -67,6 +69,7 @@ func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
 		if e == nil { // the run was aborted
 			e = r.snapshot()
 		}
+		all.add(t, seed, e, findings)
 		if t.Failed() || os.Getenv("YACRON2_CHAOS_KEEP") != "" {
 			t.Logf("the evidence is in %s; repeat the faults with\nmake chaos CHAOS_SETUP=%s CHAOS_SEED=%d CHAOS_TIME=%v",
 				r.keep(e, findings), s.Name, seed, duration)

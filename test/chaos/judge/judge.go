@@ -12,9 +12,20 @@ import (
 	"time"
 )
 
+// Concern is the kind of promise that a rule checks.
+type Concern string
+
+const (
+	// Safety rules forbid something, such as a second start, a false record, or a firing that disappears without a record.
+	Safety Concern = "safety"
+	// Progress rules demand that work gets done or that a message arrives.
+	Progress Concern = "progress"
+)
+
 // Finding is a broken promise.
 type Finding struct {
 	Rule      string
+	Concern   Concern
 	Job, Node string    // "" if it is not about one
 	Firing    time.Time // zero if it is not about one
 	At        time.Time // when it happened; the firing's time if there is no other
@@ -41,6 +52,7 @@ func (f Finding) String() string {
 // rule is one promise.
 type rule struct {
 	name     string
+	concern  Concern
 	eventual bool
 	check    func(*Evidence) Verdict
 }
@@ -56,60 +68,60 @@ const (
 )
 
 var rules = []rule{
-	{AgentFailed, true, agentFailed},
+	{AgentFailed, Safety, true, agentFailed},
 
-	{RanTwice, false, ranTwice},
-	{"prefer-leader-twice", false, preferLeaderTwice},
-	{"drained-start", false, drainedStart},
-	{"unready-start", false, unreadyStart},
-	{"wrong-start", false, wrongStart},
-	{"early-start", false, earlyStart},
-	{"ran-in-pause", false, ranInPause},
-	{"forbid-overlap", false, forbidOverlap},
-	{"replace-overlap", false, replaceOverlap},
-	{"wrong-replace", false, wrongReplace},
-	{"ran-after-failure", true, ranAfterFailure},
-	{"limit-exceeded", false, limitExceeded},
-	{"node-limit-exceeded", false, nodeLimitExceeded},
-	{"wrong-retry", true, wrongRetry},
-	{"retry-stays", false, retryStays},
-	{"attempts-overlap", false, attemptsOverlap},
+	{RanTwice, Safety, false, ranTwice},
+	{"prefer-leader-twice", Safety, false, preferLeaderTwice},
+	{"drained-start", Safety, false, drainedStart},
+	{"unready-start", Safety, false, unreadyStart},
+	{"wrong-start", Safety, false, wrongStart},
+	{"early-start", Safety, false, earlyStart},
+	{"ran-in-pause", Safety, false, ranInPause},
+	{"forbid-overlap", Safety, false, forbidOverlap},
+	{"replace-overlap", Safety, false, replaceOverlap},
+	{"wrong-replace", Safety, false, wrongReplace},
+	{"ran-after-failure", Safety, true, ranAfterFailure},
+	{"limit-exceeded", Safety, false, limitExceeded},
+	{"node-limit-exceeded", Safety, false, nodeLimitExceeded},
+	{"wrong-retry", Safety, true, wrongRetry},
+	{"retry-stays", Safety, false, retryStays},
+	{"attempts-overlap", Safety, false, attemptsOverlap},
 
-	{UnrecordedFiring, true, unrecordedFiring},
-	{NotRun, true, notRun},
-	{"not-run-anywhere", true, notRunAnywhere},
-	{"not-run-on-node", true, notRunOnNode},
-	{"lost-in-wait", true, lostInWait},
-	{NoCatchUp, true, noCatchUp},
-	{NoRetry, true, noRetry},
-	{"unfinished-firing", true, unfinishedFiring},
-	{"unfinished-mirror", true, unfinishedMirror},
-	{"retried-loss-sent", false, retriedLossSent},
+	{UnrecordedFiring, Safety, true, unrecordedFiring},
+	{NotRun, Progress, true, notRun},
+	{"not-run-anywhere", Progress, true, notRunAnywhere},
+	{"not-run-on-node", Progress, true, notRunOnNode},
+	{"lost-in-wait", Progress, true, lostInWait},
+	{NoCatchUp, Progress, true, noCatchUp},
+	{NoRetry, Progress, true, noRetry},
+	{"unfinished-firing", Progress, true, unfinishedFiring},
+	{"unfinished-mirror", Progress, true, unfinishedMirror},
+	{"retried-loss-sent", Safety, false, retriedLossSent},
 
-	{"false-miss", false, falseMiss},
-	{"false-record", true, falseRecord},
-	{"unrecorded-run", true, unrecordedRun},
-	{"nodes-disagree", true, nodesDisagree},
-	{"audit", true, auditFails},
+	{"false-miss", Safety, false, falseMiss},
+	{"false-record", Safety, true, falseRecord},
+	{"unrecorded-run", Safety, true, unrecordedRun},
+	{"nodes-disagree", Progress, true, nodesDisagree},
+	{"audit", Safety, true, auditFails},
 
-	{"chain-order", true, chainOrder},
-	{"chain-stalled", true, chainStalled},
-	{"two-decisions", false, twoDecisions},
-	{"wrong-value", false, wrongValue},
-	{"unfinished-round", true, unfinishedRound},
+	{"chain-order", Safety, true, chainOrder},
+	{"chain-stalled", Progress, true, chainStalled},
+	{"two-decisions", Safety, false, twoDecisions},
+	{"wrong-value", Safety, false, wrongValue},
+	{"unfinished-round", Progress, true, unfinishedRound},
 
-	{"false-report", false, falseReport},
-	{"repeated-report", false, repeatedReport},
-	{"missing-report", true, missingReport},
-	{"false-alarm", false, falseAlarm},
-	{"repeated-alarm", false, repeatedAlarm},
-	{"missing-alarm", true, missingAlarm},
-	{"problem-stays", true, problemStays},
-	{"unreported-gap", false, unreportedGap},
-	{"unreported-long-run", false, unreportedLongRun},
-	{"no-recovery", true, noRecovery},
-	{"wrong-route", false, wrongRoute},
-	{"sent-while-silenced", false, sentWhileSilenced},
+	{"false-report", Safety, false, falseReport},
+	{"repeated-report", Safety, false, repeatedReport},
+	{"missing-report", Progress, true, missingReport},
+	{"false-alarm", Safety, false, falseAlarm},
+	{"repeated-alarm", Safety, false, repeatedAlarm},
+	{"missing-alarm", Progress, true, missingAlarm},
+	{"problem-stays", Progress, true, problemStays},
+	{"unreported-gap", Progress, false, unreportedGap},
+	{"unreported-long-run", Progress, false, unreportedLongRun},
+	{"no-recovery", Progress, true, noRecovery},
+	{"wrong-route", Safety, false, wrongRoute},
+	{"sent-while-silenced", Safety, false, sentWhileSilenced},
 }
 
 // Verdict is the result of one rule.
@@ -132,6 +144,7 @@ func Verdicts(e *Evidence) []Verdict {
 		v.Rule = r.name
 		for i := range v.Findings {
 			v.Findings[i].Rule = r.name
+			v.Findings[i].Concern = r.concern
 			v.Findings[i].Eventual = r.eventual
 		}
 		all = append(all, v)
