@@ -138,12 +138,18 @@ SHORTTEST = YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOG
 test: build ## Run the short tests of every package, except the costly ones; needs nothing but Go and make
 	YACRON2_TEST_SKIP_COSTLY=1 $(SHORTTEST) $(PKGS)
 
-# The following targets are the tests of .ci/run. Long tests run few packages at a time, because a node that gets
-# no CPU time for seconds really fails over.
-
 .PHONY: test-short
 test-short: build ## Run all short tests, including those that call testutil.Costly
 	$(SHORTTEST) $(PKGS)
+
+# The following targets are the further tests of .ci/run. Long tests run few packages at a time, because a node that gets
+# no CPU time for seconds really fails over.
+
+COSTLY_FILES = $(shell grep -rl --include='*_test.go' 'testutil\.Costly' .)
+
+.PHONY: test-costly
+test-costly: build ## Run only the short tests that make test skips
+	pattern=$$(sh scripts/costly-tests $(COSTLY_FILES)) && $(SHORTTEST) -run "$$pattern" $(sort $(dir $(COSTLY_FILES)))
 
 .PHONY: test-sim
 test-sim: ## Run the simulation and the property tests of the core with fixed seeds
@@ -175,16 +181,12 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 
 .PHONY: test-chaos
 test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
-	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1 CHAOS_PARALLEL=5
+	$(MAKE) chaos CHAOS_SETUP='consul kubernetes etcd gossip3 single' CHAOS_TIME=30s CHAOS_SEED=1
 
 # On several threads, the detector can crash in any test that uses synctest: see test/lib/onethread.
 .PHONY: race
 race: ## Run the short tests under the race detector; needs a C compiler
 	$(RACETEST) -short -p 2 -cpu 1 $(RACED)
-
-.PHONY: precompile
-precompile: ## Compile what make race needs, without running it
-	CGO_ENABLED=1 $(GO) list -race -export -deps -test $(RACED) >/dev/null
 
 .PHONY: test-wine
 test-wine: ## Run the smoke test with the Windows binary; needs Wine and the linker of mingw-w64

@@ -19,7 +19,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [basic, static, simulation, gossip, stores, chaos, browser, race] # defined in .ci/run
+        # The parts are defined in .ci/run. Each has its own machine here, so gossip and race add no time.
+        part: [basic, static, simulation, gossip, stores, chaos, browser, race]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:

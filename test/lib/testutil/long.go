@@ -22,7 +22,7 @@ func LongCluster(tb testing.TB) {
 }
 
 // Costly marks a short test that needs about a second of CPU time or more. "make test" skips it. Unlike a long test,
-// it still runs with -short, so the gate runs it in "make test-short" and "make race".
+// it still runs with -short, and the gate runs it in "make test-costly". Call Costly in the test function itself.
 func Costly(tb testing.TB) {
 	tb.Helper()
 	if os.Getenv("YACRON2_TEST_SKIP_COSTLY") == "1" {
