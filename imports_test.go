@@ -92,7 +92,7 @@ var mayImport = map[string][]string{
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
 
 	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
-	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/readfile"},
+	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/diskspace", "internal/readfile"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 

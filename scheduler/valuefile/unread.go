@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/yacron2/yacron2/internal/diskspace"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -16,11 +17,17 @@ const unreadPrefix = "yacron2-unread-"
 // Unavailable is the path for a run whose file could not be created. By convention, the directory never exists.
 const Unavailable = "/nonexistent/yacron2-output"
 
-// unreadParents returns the directories for unread files, in order of preference. Nearly every run gets such a file. In
-// memory, the file costs much less than on a disk, and a disk that is full or hangs does not affect the run.
+// minFree is the number of bytes that must be free. An empty file can be created even if the job could not write to it.
+const minFree = 64 << 10
+
+// unreadParents returns the directories for unread files, in order of preference.
+//
+// Nearly every run gets such a file. /run is usually in memory, where the file costs much less than on a disk, and where
+// a disk that hangs does not affect the run. Only root can write there. /dev/shm is for containers with a read-only root.
+// It comes last, because systemd-logind deletes an account's files there when the account logs out.
 func unreadParents() []string {
 	if runtime.GOOS == "linux" {
-		return []string{"/dev/shm", os.TempDir()}
+		return []string{"/run", os.TempDir(), "/var/tmp", "/dev/shm"}
 	}
 	return []string{os.TempDir()}
 }
@@ -30,7 +37,7 @@ func unreadParents() []string {
 func CreateUnread(runID string, user *run.Credential) string {
 	for _, parent := range unreadParents() {
 		dir, err := filepath.Abs(filepath.Join(parent, unreadPrefix+runID))
-		if err != nil {
+		if err != nil || diskspace.Of(parent).Free < minFree {
 			continue
 		}
 		if err := os.Mkdir(dir, 0o700); err != nil {

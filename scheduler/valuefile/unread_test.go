@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -30,10 +29,12 @@ func TestUnreadFileIsPrivateAndRemoved(t *testing.T) {
 func TestUnreadFileNeverReusesADirectory(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	id := rand.Text()
-	for _, parent := range unreadParents() {
+	used := map[string]bool{}
+	for range unreadParents() { // Some of them are writable only for root.
 		path := CreateUnread(id, nil)
 		t.Cleanup(func() { RemoveUnread(id) })
-		assert.True(t, strings.HasPrefix(path, parent), "%s should be below %s", path, parent)
+		assert.False(t, used[path], "%s should not be used twice", path)
+		used[path] = path != Unavailable
 	}
 	assert.Equal(t, Unavailable, CreateUnread(id, nil), "path if no directory can be created")
 }
