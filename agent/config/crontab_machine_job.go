@@ -16,7 +16,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// crontabOutputLines is the saveLimit of an entry. It limits only the end of output that exceeds jobspec.MailedBytes.
+// crontabOutputLines is the saveLimit of an entry. If the output is mailed, it limits only the end of output that exceeds
+// jobspec.MailedBytes.
 const crontabOutputLines = 100_000
 
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a

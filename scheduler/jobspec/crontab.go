@@ -28,14 +28,15 @@ func (c *Crontab) Refusal(now time.Time) string {
 	return c.Expired
 }
 
-// MailedBytes is the size up to which the output of a crontab entry is kept whole. The limit is high because cron mail,
+// MailedBytes is the size up to which the output of a crontab entry is kept for mail. The limit is high because cron mail,
 // unlike other reports, contains the whole output, and may have attachments.
 const MailedBytes = 32 << 20
 
-// SaveBytes returns the job's value of run.Spec.SaveBytes.
+// SaveBytes returns the job's value of run.Spec.SaveBytes. Output that cannot be mailed has the ordinary limits.
+// It searches the file system for sendmail.
 func (j *Job) SaveBytes() int {
-	if j.Crontab == nil {
-		return 0
+	if j.OnSuccess.MailsOutput() || j.OnFailure.MailsOutput() {
+		return MailedBytes
 	}
-	return MailedBytes
+	return 0
 }

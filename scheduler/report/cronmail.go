@@ -3,7 +3,9 @@ package report
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"mime"
@@ -53,6 +55,11 @@ func sendmailPath() string {
 	return ""
 }
 
+// MailsOutput reports whether the hooks include cron mail, and this machine has a way to send it. h may be nil.
+func (h *Hooks) MailsOutput() bool {
+	return h != nil && h.CronMail != nil && (h.CronMail.Server != nil || sendmailPath() != "")
+}
+
 func (c *CronMail) prepare(o *outgoing) (sender, error) {
 	report := o.report
 	exitedWithZero := report.ExitCode != nil && *report.ExitCode == 0
@@ -61,7 +68,7 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 	}
 	subject := c.subject(report)
 	if program := sendmailPath(); program != "" {
-		return o.commandSender(c.sendmail(program, report, subject)), nil
+		return c.sendmailSender(o, program, subject), nil
 	}
 	if c.Server == nil {
 		o.reporter.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
@@ -87,9 +94,26 @@ func (c *CronMail) subject(report *Report) string {
 	return oneLine(fmt.Sprintf("Cron <%s@%s> %s", c.Login, host, report.Line))
 }
 
+// sendmailSender returns a sender that follows a long mail with a short one if sendmail refuses the long mail. sendmail
+// does not announce its size limit, and has no exit code for it.
+func (c *CronMail) sendmailSender(o *outgoing, program, subject string) sender {
+	output := o.report.Stdout.Text
+	return func(ctx context.Context) (string, error) {
+		answer, err := o.commandSender(c.sendmail(program, o.report, subject, output))(ctx)
+		if !errors.Is(err, errExitCode) || len(output) <= shortMailBytes {
+			return answer, err
+		}
+		o.reporter.cfg.Logger.Warn("a long mail was refused: sending a short one", o.logFields(err)...)
+		plain := *c // A part of the output is not valid in the type and the encoding of the whole.
+		plain.ContentType, plain.TransferEncoding = "", ""
+		short := printable(shortenMail(c.decoded(output), shortMailBytes))
+		return o.commandSender(plain.sendmail(program, o.report, subject, short))(ctx)
+	}
+}
+
 // sendmail describes the run of sendmail with the message as its input. The recipients are in the headers, so the
 // validated sender is the only argument that comes from a crontab.
-func (c *CronMail) sendmail(program string, report *Report, subject string) run.Spec {
+func (c *CronMail) sendmail(program string, report *Report, subject, body string) run.Spec {
 	spec := run.Spec{
 		Argv: []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
 		Env:  []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
@@ -117,7 +141,7 @@ func (c *CronMail) sendmail(program string, report *Report, subject string) run.
 	for _, v := range c.Variables {
 		header("X-Cron-Env", "<"+oneLine(v)+">")
 	}
-	spec.Input = b.String() + "\n" + strings.TrimSuffix(report.Stdout.Text, "\n") + "\n"
+	spec.Input = b.String() + "\n" + strings.TrimSuffix(body, "\n") + "\n"
 	return spec
 }
 

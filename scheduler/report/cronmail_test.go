@@ -70,7 +70,7 @@ func TestCronMail(t *testing.T) {
 func TestCronMailNamesTheTransferEncoding(t *testing.T) {
 	for encoding, want := range map[string]string{"": "8bit", "Base64": "base64", "7bit\nBcc: x": "8bit"} {
 		mail := CronMail{TransferEncoding: encoding}
-		message := mail.sendmail("sendmail", cronReport("NDIK\n"), "subject").Input
+		message := mail.sendmail("sendmail", cronReport(""), "subject", "NDIK\n").Input
 		assert.Contains(t, message, "\nContent-Transfer-Encoding: "+want+"\n", "message with the encoding %q", encoding)
 	}
 }
@@ -141,4 +141,14 @@ func TestCronMailWithoutSendmail(t *testing.T) {
 	if lines := b.failures(); len(lines) > 0 || b.Failed() > 0 {
 		t.Errorf("a machine without mail is taken for a failure: %q", lines)
 	}
+}
+
+func TestMailsOutput(t *testing.T) {
+	toAccount := &Hooks{CronMail: &CronMail{To: []string{"root"}}}
+	fakeSendmail(t, "0")
+	assert.True(t, toAccount.MailsOutput(), "with sendmail")
+	assert.False(t, (&Hooks{}).MailsOutput(), "without cron mail")
+	withoutSendmail(t)
+	assert.False(t, toAccount.MailsOutput(), "without sendmail or a server")
+	assert.True(t, (&Hooks{CronMail: &CronMail{Server: &Mail{}}}).MailsOutput(), "with a server")
 }

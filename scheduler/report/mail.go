@@ -89,13 +89,9 @@ func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
 	msg.SetUserAgent(o.reporter.userAgent())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies
-	kind := gomail.TypeTextPlain
-	if m.HTML {
-		kind = gomail.TypeTextHTML
-	}
-	msg.SetBodyString(kind, body)
 
-	t := &mailTransfer{Mail: m, reporter: o.reporter, msg: msg, reached: func() { o.partlyAccepted = true }}
+	t := &mailTransfer{Mail: m, reporter: o.reporter, job: o.report.Job, msg: msg, body: body, reached: func() { o.partlyAccepted = true }}
+	t.limitBody(len(body))
 	if t.from, err = msg.GetSender(false); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -28,6 +29,9 @@ func (s *Shell) argv() []string {
 	return run.ShellArgv(s.Shell, s.Line)
 }
 
+// errExitCode marks a command that has ended by itself with a code other than 0.
+var errExitCode = errors.New("exit code")
+
 // commandSender returns a sender that runs a command with a time limit.
 func (o *outgoing) commandSender(spec run.Spec) sender {
 	spec.JobName = o.report.Job
@@ -45,7 +49,7 @@ func (o *outgoing) commandSender(spec run.Spec) sender {
 		case result.Cancelled:
 			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
 		case result.ExitCode != 0:
-			return "", fmt.Errorf("exit code %d", result.ExitCode)
+			return "", fmt.Errorf("%w %d", errExitCode, result.ExitCode)
 		}
 		return "exit code 0", nil
 	}

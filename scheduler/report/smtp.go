@@ -27,6 +27,7 @@ const (
 var (
 	errNoSTARTTLS  = errors.New("the server does not offer STARTTLS")
 	errReplies     = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
+	errMessage     = errors.New("message") // marks the errors after the server has accepted a recipient
 	errUnconfirmed = errors.New("the server may have accepted the message, but did not confirm it")
 	errPlainLogin  = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or remove username")
 	errNoLogin     = errors.New("the server offers no supported authentication mechanism (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
@@ -36,7 +37,10 @@ var (
 type mailTransfer struct {
 	*Mail
 	reporter *Reporter
+	job      string // for the log
 	msg      *gomail.Msg
+	body     string // the whole text; msg may contain less
+	kept     int    // bytes of body that msg contains
 	from     string
 	password string // "" sends without login
 	reached  func() // called when the server has accepted the message for a recipient
@@ -49,15 +53,29 @@ type mailTransfer struct {
 // send makes one attempt to deliver the message to the remaining recipients.
 func (t *mailTransfer) send(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
-	defer cancel() // closes all connections
-	s, err := t.connect(ctx)
-	if err == nil {
-		err = t.transact(s)
+	defer cancel()
+	err := t.session(ctx)
+	if isRefusedMessage(err) && t.kept > shortMailBytes && ctx.Err() == nil {
+		t.reporter.cfg.Logger.Warn("a long mail was refused: sending a short one", "job", t.job, "server", t.address())
+		t.limitBody(shortMailBytes)
+		err = t.session(ctx)
 	}
 	if err != nil && ctx.Err() != nil { // err only says that the connection was closed
 		err = ctx.Err()
 	}
 	return "the server accepted the mail", joinErrors(t.refused, mailError(err))
+}
+
+// session connects, and sends as much of the message as the server has announced that it accepts.
+func (t *mailTransfer) session(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // closes all connections
+	s, err := t.connect(ctx)
+	if err != nil {
+		return err
+	}
+	t.fitInto(announcedSize(s))
+	return t.transact(s)
 }
 
 // transact sends the message. If the server refuses one recipient, the other recipients still get the message.
@@ -85,7 +103,7 @@ func (t *mailTransfer) transact(s *smtp.Client) error {
 	t.to = append(accepted, deferred...)
 	if len(accepted) > 0 {
 		if err := t.data(s); err != nil {
-			return fmt.Errorf("message: %w", err)
+			return fmt.Errorf("%w: %w", errMessage, err)
 		}
 		t.to = deferred
 		t.reached()

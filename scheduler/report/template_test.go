@@ -138,36 +138,3 @@ func FuzzCompile(f *testing.F) {
 		compiled.render(sampleVariables())
 	})
 }
-
-func TestStripANSI(t *testing.T) {
-	for in, want := range map[string]string{
-		"":                                      "",
-		"plain é":                               "plain é",
-		"\x1b[31mred\x1b[0m":                    "red",
-		"\x1b[1;38;5;200mx\x1b[K":               "x",
-		"\x1b]0;title\x07text":                  "text",
-		"\x1b]8;;http://x\x1b\\l\x1b]8;;\x1b\\": "l",
-		"\x1b(Bx":                               "x",
-		"\x1bcx":                                "x",
-		"end\x1b":                               "end",
-		"end\x1b[12":                            "end",
-		"\x1b[31\nnext":                         "\nnext",
-		"\x1b]never ended\nnext":                "\nnext",
-		"\x1b\x1b[1mx":                          "x",
-		"\x1bé":                                 "é",
-	} {
-		if got := stripANSI(in); got != want {
-			t.Errorf("%q: got %q, want %q", in, got, want)
-		}
-	}
-}
-
-func FuzzStripANSI(f *testing.F) {
-	f.Add("\x1b[31mred\x1b]0;t\x07\x1b(B")
-	f.Fuzz(func(t *testing.T, in string) {
-		out := stripANSI(in)
-		if strings.ContainsRune(out, 0x1b) {
-			t.Fatalf("%q: an escape is left in %q", in, out)
-		}
-	})
-}

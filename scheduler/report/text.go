@@ -15,14 +15,7 @@ const maxText = 1 << 20
 
 // plain returns the text without control sequences, and without its middle if it is
 // too long.
-func (o Output) plain() string { return shorten(stripANSI(o.Text), maxText) }
-
-func stripANSI(text string) string {
-	if !strings.Contains(text, "\x1b") {
-		return text // without a copy
-	}
-	return run.EscapeSequence().ReplaceAllString(text, "")
-}
+func (o Output) plain() string { return shorten(run.StripEscapes(o.Text), maxText) }
 
 // printable replaces control characters, some of which Mattermost cannot store, and bytes
 // that are not UTF-8. Carriage returns become line feeds.
@@ -43,7 +36,7 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // SingleLine removes line breaks, escape sequences and control characters, so that text from a job or another node
 // cannot pass for further lines of a message.
 func SingleLine(text string) string {
-	return strings.ReplaceAll(printable(unicodeLineBreaks.Replace(stripANSI(text))), "\n", " ")
+	return strings.ReplaceAll(printable(unicodeLineBreaks.Replace(run.StripEscapes(text))), "\n", " ")
 }
 
 // unicodeLineBreaks turns the separators that some clients display as line breaks into line feeds.

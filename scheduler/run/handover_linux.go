@@ -95,7 +95,7 @@ func (s *stream) detach() *handedStream {
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
 	r := &s.retained
-	h.Head, h.Discarded, h.Open, h.TooLong = string(r.head), r.discarded, r.open, s.tooLong
+	h.Head, h.Discarded, h.Open, h.TooLong = string(slices.Concat(r.head...)), r.discarded, r.open, s.tooLong
 	for _, line := range r.tail.lines() {
 		h.Tail = append(h.Tail, line.text)
 	}

@@ -96,16 +96,24 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 
 type match struct{ from, to int }
 
-// EscapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
+// escapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
 // cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
-var EscapeSequence = sync.OnceValue(func() *regexp.Regexp {
+var escapeSequence = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
 })
+
+// StripEscapes returns a text without its control sequences.
+func StripEscapes(text string) string {
+	if !strings.Contains(text, "\x1b") {
+		return text // without a copy
+	}
+	return escapeSequence().ReplaceAllString(text, "")
+}
 
 // withoutColours returns a text without its control sequences, and the offset of each byte that is left.
 func withoutColours(text []byte) (plain []byte, offsets []int) {
 	plain, offsets, at := make([]byte, 0, len(text)), make([]int, 0, len(text)), 0
-	for _, sequence := range append(EscapeSequence().FindAllIndex(text, -1), []int{len(text), len(text)}) {
+	for _, sequence := range append(escapeSequence().FindAllIndex(text, -1), []int{len(text), len(text)}) {
 		for ; at < sequence[0]; at++ {
 			plain, offsets = append(plain, text[at]), append(offsets, at)
 		}

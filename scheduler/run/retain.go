@@ -12,6 +12,9 @@ const (
 	defaultSaveBytes = 2 << 20
 	// overflowBytes is how much is kept of the end of a stream that exceeds Spec.SaveBytes.
 	overflowBytes = 512 << 10
+	// pieceBytes is the size of a piece of retention.head. A single buffer of many megabytes would be copied each time
+	// that it grows.
+	pieceBytes = 256 << 10
 )
 
 // retainedLine is a line without its newline.
@@ -24,9 +27,9 @@ func (l retainedLine) length() int { return len(l.text) + l.omitted }
 
 // retention keeps the beginning and the end of a stream.
 type retention struct {
-	headLines int // still to be kept at the beginning
-	headBytes int // still to be kept at the beginning; the last line may exceed it
-	head      []byte
+	headLines int      // still to be kept at the beginning
+	headBytes int      // still to be kept at the beginning; the last line may exceed it
+	head      [][]byte // in pieces of whole lines
 	tail      lineQueue[retainedLine]
 	discarded int
 	open      bool // the last line had no newline
@@ -64,10 +67,20 @@ func (r *retention) add(line retainedLine, terminated bool) {
 	if r.headLines > 0 && r.headBytes > 0 {
 		r.headLines--
 		r.headBytes -= line.length() + 1
-		r.head = append(append(r.head, line.text...), '\n')
+		r.addToHead(line.text)
 		return
 	}
 	r.discarded += r.tail.push(line)
+}
+
+func (r *retention) addToHead(text string) {
+	if len(r.head) == 0 {
+		r.head = [][]byte{nil}
+	} else if len(r.head[len(r.head)-1])+len(text) >= pieceBytes {
+		r.head = append(r.head, make([]byte, 0, max(pieceBytes, len(text)+1)))
+	}
+	piece := &r.head[len(r.head)-1]
+	*piece = append(append(*piece, text...), '\n')
 }
 
 // text joins what was retained.
@@ -77,12 +90,17 @@ func (r *retention) text() string {
 		return ""
 	}
 	var b strings.Builder
-	size := len(r.head) + 64
+	size := 64
+	for _, piece := range r.head {
+		size += len(piece)
+	}
 	for _, line := range tail {
 		size += len(line.text) + 1
 	}
 	b.Grow(size)
-	b.Write(r.head)
+	for _, piece := range r.head {
+		b.Write(piece)
+	}
 	if r.discarded > 0 {
 		fmt.Fprintf(&b, "[... %d lines dropped ...]\n", r.discarded)
 	}

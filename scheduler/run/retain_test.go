@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,7 +80,7 @@ func TestRetentionBoundsBytes(t *testing.T) {
 	for range lines {
 		r.add(retainedLine{text: line}, true)
 	}
-	if n := len(r.head) + r.tail.bytes; n > retainedBytes {
+	if n := len(slices.Concat(r.head...)) + r.tail.bytes; n > retainedBytes {
 		t.Errorf("%d bytes held, the limit is %d", n, retainedBytes)
 	}
 	text := r.text()

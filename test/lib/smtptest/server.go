@@ -27,6 +27,8 @@ type Server struct {
 	Users    map[string]string // password by user
 	Silent   bool              // never greets
 	Delay    time.Duration     // before each reply
+	MaxSize  int               // longer messages are refused; 0 is no limit
+	Size     string            // the limit to announce with SIZE, "" for none
 
 	// Refuse and RefuseOnce map command prefixes, such as "RCPT" or "RCPT TO:<a@example.com>", to
 	// replies. "CONNECT" is the greeting and "." the end of a message. An entry of RefuseOnce is used
@@ -227,6 +229,9 @@ func (s *Server) command(x *session, line string) bool {
 		if s.Auth != "" {
 			x.reply("250-AUTH %s", s.Auth)
 		}
+		if s.Size != "" {
+			x.reply("250-SIZE %s", s.Size)
+		}
 		x.reply("250 8BITMIME")
 	case "STARTTLS":
 		x.reply("220 go")
@@ -254,6 +259,10 @@ func (s *Server) command(x *session, line string) bool {
 		}
 		if refused, open := s.refuse(x, "."); refused {
 			return open
+		}
+		if s.MaxSize > 0 && data.Len() > s.MaxSize {
+			x.reply("552 5.3.4 too large")
+			return true
 		}
 		x.mail.Data, x.mail.TLS = data.String(), x.tls
 		s.mu.Lock()
