@@ -1,144 +1,123 @@
 package errortext
 
 import (
-	"regexp"
+	"slices"
 	"strings"
-
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
-
-// rank says how well a line explains a failure. A higher rank is better.
-type rank int
-
-const (
-	rankBlank     rank = iota
-	rankContext        // a stack frame, a quoted statement or a progress meter
-	rankWarning        // a message that does not stop a program
-	rankPlain          // any line that no rule matches
-	rankSummary        // says only that something else has failed
-	rankMention        // contains a word such as "failed"
-	rankLabelled       // has a label such as "error:"
-	rankSystem         // quotes an error of the operating system or the network
-	rankDiagnosis      // an exception, or the error message of a known program
-)
-
-// rules rank the lines. The first rule that matches a line applies.
-var rules = []struct {
-	rank    rank
-	pattern func() *regexp.Regexp
-}{
-	{rankContext, anyOf(
-		`^(at \S+ ?\(|at \S+:\d+|from \S+:\d+|#\d+ |File "|\.\.\. \d+ |thrown in |Suppressed: )`,
-		`^(Traceback \(|Stack trace:|PHP Stack trace:|PHP +\d+\. |During handling of|The above exception|Node\.js v\d)`,
-		`^(throw|raise|except) `,
-		`^(LINE \d+|DETAIL|HINT|CONTEXT|QUERY|STATEMENT):`,
-		`^(% Total|Dload) `,
-		`^\PL*$`,
-	)},
-	{rankWarning, anyOf(`^(\S+ ){0,3}\[?(?i:warn|warning|notice|deprecated|info|debug)\b`, `^\S+ \w+Warning: `)},
-	{rankSummary, anyOf(
-		`^rsync error: `,
-		`^rsync: (connection unexpectedly closed|.*Broken pipe)`,
-		`current transaction is aborted`,
-		`^subprocess\.CalledProcessError: `,
-		`^Error: Command failed`,
-		`^make(\[\d+\])?: \*\*\* .* Error \d+`,
-	)},
-	{rankDiagnosis, anyOf(
-		`(^|: )(ERROR|FATAL|PANIC):  `, // PostgreSQL prints two spaces.
-		`^psql: error: `,
-		`^(PHP )?(Fatal|Parse) error: `,
-		`^\S+:\d+:in .* \([A-Z][\w:]*\)$`,                     // Ruby
-		`^[A-Z]\w*(::[A-Z]\w*)+: `,                            // Ruby's rake
-		`^(Exception in thread|Caused by:) `,                  // Java
-		`\w(Error|Exception)( \[\w+\])?: `,                    // most languages
-		`^([a-z]\w*\.)+[A-Z]\w*(Error|Exception)$`,            // Java, without a message
-		`curl: \(\d+\) `, `^rsync: `, `^@ERROR: `, `^panic: `, // curl, rsync, its daemon, and Go
-	)},
-	{rankSystem, anyOf(`(?i)no such file|permission denied|no space left|read-only file system|quota exceeded|command not found|: not found$` +
-		`|connection (refused|timed out|reset)|no route to host|could not resolve|out of memory|cannot allocate`)},
-	{rankLabelled, anyOf(`(?i:\b(error|fatal)( \[\w+\])?:)`, `\b(ERROR|FATAL|CRITICAL)\b`)},
-	{rankPlain, anyOf(`(?i)\b(0|no) (errors?|failed)\b`, `(?i)\b(errors?|failed)[:=] ?0\b`)},
-	{rankMention, anyOf(`(?i)\b(error|failed|cannot|can't|could not|unable to|denied|invalid|timed out)\b`)},
-}
-
-var (
-	stackFrame = lazyregexp.New(`^at \S.*:\d+\)?( \{)?$`) // of Node.js or Java
-
-	// pythonException matches the line that ends a traceback. The name of the class need not contain "Error".
-	pythonException = lazyregexp.New(`^(\w+\.)*[A-Z]\w*(: |$)`)
-
-	// programMessage matches a line that begins with the name of a program, but not a property such as "code: 'x'".
-	programMessage = lazyregexp.New(`^[a-z./][\w./-]*: [^'"]`)
-
-	// cleanupMessage matches the programs that often fail when a script cleans up after the real error.
-	cleanupMessage = lazyregexp.New(`^(rm|rmdir): `)
-)
-
-func anyOf(patterns ...string) func() *regexp.Regexp {
-	return lazyregexp.New(strings.Join(patterns, "|"))
-}
 
 // Explanation returns the line of a program's output that best explains why the program failed, without surrounding
-// space. Among equally good lines it returns the last, because programs often survive their earlier errors. It returns
-// "" if all lines are blank.
-func Explanation(lines []string) string {
-	best, bestRank := "", rankBlank
-	inTraceback := false
-	for i, line := range lines {
-		line = VisiblePart(line)
-		r := rankOf(line)
+// space. A line that only introduces the next one is joined with it. The result is "" if all lines are blank. The lines
+// must not contain colour codes.
+func Explanation(lines []string) string { return best(lines).text }
+
+// ExplanationOfStreams is like Explanation, for a program that has printed on two streams. It prefers standard error if
+// the lines are equally good.
+func ExplanationOfStreams(stdout, stderr []string) string {
+	err := best(stderr)
+	if err.endsAfterError() { // The last words of the program may be on the other stream.
+		stdout = append(slices.Clip(stdout), err.text)
+	}
+	out := best(stdout)
+	if err.rank > rankWarning { // Even an unknown message on standard error says more than a summary.
+		err.rank = max(err.rank, rankSummary)
+	}
+	if out.rank > err.rank {
+		return out.text
+	}
+	return err.text
+}
+
+// best returns the line with the highest rank.
+//
+// A burst is a sequence of errors with no ordinary line between them, and with the same time stamp if they have any. A
+// burst usually begins with the cause, and continues with consequences and advice. Among different bursts the last one
+// wins, because programs often survive their earlier errors.
+func best(texts []string) (chosen line) {
+	inBurst := false // of chosen
+	for _, l := range rankAll(texts) {
+		if l.rank == rankContext && chosen.rank > rankContext {
+			continue
+		}
+		inBurst = inBurst && l.rank >= rankSummary && l.time == chosen.time
+		if l.replaces(chosen, inBurst) {
+			chosen, inBurst = l, true
+		}
+		switch { // A later error should win if the program has evidently survived the chosen one.
+		case l.inWarning, l.rank == rankWarning && l.has(survivalWords):
+			chosen.rank = min(chosen.rank, rankMention)
+		case chosen.rank == rankSystem && l.rank == rankProgress && l.has(successWords):
+			chosen.rank = rankLabelled
+		}
+	}
+	return chosen
+}
+
+// replaces reports whether a line explains a failure better than an earlier line does.
+func (l line) replaces(earlier line, inSameBurst bool) bool {
+	switch {
+	case l.rank == rankSystem && programMessage().MatchString(l.message):
+		// A script that has reached this program has survived its earlier errors, however well they were described.
+		return true
+	case l.rank != earlier.rank:
+		return l.rank > earlier.rank
+	case inSameBurst && l.rank < rankSystem:
+		return l.isSpecific() && !earlier.isSpecific()
+	}
+	return true
+}
+
+// rankAll ranks the lines that are not blank. It corrects the rank of each line by what its neighbours show.
+func rankAll(texts []string) []line {
+	var lines []line
+	for _, text := range texts {
+		if l := parse(text); l.text != "" {
+			l.rank = rankOf(l)
+			lines = append(lines, l)
+		}
+	}
+	markExceptions(lines)
+	for i := 1; i < len(lines); i++ {
+		l, next := &lines[i-1], &lines[i]
 		switch {
-		case strings.HasPrefix(line, `File "`):
+		case l.rank == rankWarning && next.indent > l.indent && next.rank < rankLabelled:
+			next.rank = rankContext // It continues the warning.
+		case l.introduces(*next):
+			l.text += " " + next.message
+			l.rank = max(l.rank, rankMention)
+		case l.rank == rankPlain && l.wordCount() >= 3 && next.endsAfterError():
+			l.rank = rankMention // These are the last words of the program.
+		}
+	}
+	return lines
+}
+
+// markExceptions finds exceptions by their stack traces, because the name of a class need not contain "Error".
+func markExceptions(lines []line) {
+	inTraceback, inWarning := false, false
+	for i := range lines {
+		l := &lines[i]
+		switch {
+		case strings.HasPrefix(l.message, "Traceback ("):
+			inWarning = i > 0 && lines[i-1].level == levelWarning
+		case strings.HasPrefix(l.message, `File "`):
 			inTraceback = true
-		case inTraceback && pythonException().MatchString(line):
-			inTraceback = false
-			r = asException(r)
-		case i+1 < len(lines) && stackFrame().MatchString(VisiblePart(lines[i+1])) && r >= rankLabelled:
-			r = rankDiagnosis
-		}
-		if r >= bestRank || isNewFailure(line, r) {
-			best, bestRank = line, r
-		}
-	}
-	return best
-}
-
-// isNewFailure reports whether a line is a program's own report of a system error. A script that has reached this
-// program has survived its earlier errors, however well they were described.
-func isNewFailure(line string, r rank) bool {
-	return r == rankSystem && programMessage().MatchString(line) && !cleanupMessage().MatchString(line)
-}
-
-// asException returns the rank of a line that is known to be an exception.
-func asException(r rank) rank {
-	if r == rankSummary {
-		return r
-	}
-	return rankDiagnosis
-}
-
-// VisiblePart removes surrounding space, and the progress meter that may precede a message on the same line.
-func VisiblePart(line string) string {
-	line = strings.TrimSpace(line)
-	line = line[strings.LastIndexByte(line, '\r')+1:]
-	if start := strings.Index(line, "curl: ("); start > 0 && strings.Contains(line[:start], "--:--") {
-		line = line[start:]
-	}
-	return strings.TrimSpace(line)
-}
-
-func rankOf(line string) rank {
-	if line == "" {
-		return rankBlank
-	}
-	if stackFrame().MatchString(line) {
-		return rankContext
-	}
-	for _, rule := range rules {
-		if rule.pattern().MatchString(line) {
-			return rule.rank
+		case inTraceback && pythonException().MatchString(l.message):
+			inTraceback, l.inWarning = false, inWarning
+			if l.rank != rankSummary {
+				l.rank = rankDiagnosis
+			}
+		case i+1 < len(lines) && stackFrame().MatchString(lines[i+1].message):
+			if l.rank >= rankLabelled || l.level == levelError && !consequence().MatchString(l.message) {
+				l.rank = rankDiagnosis
+			}
 		}
 	}
-	return rankPlain
+}
+
+// introduces reports whether a line announces an error, and leaves the details to the next line.
+func (l line) introduces(next line) bool {
+	if l.rank < rankSummary || next.rank > min(l.rank, rankMention) || next.rank == rankContext || next.rank == rankSummary {
+		return false
+	}
+	return strings.HasSuffix(l.text, ":") || l.rank == rankMention && next.indent > l.indent && next.rank >= rankPlain
 }

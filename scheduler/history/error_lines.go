@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -13,7 +12,7 @@ const (
 	quotedLines  = 5   // from each end of the error output
 	quotedLength = 300 // characters of each line
 
-	searchedLines = 250 // from each end of the error output, for Run.ErrorLine
+	searchedLines = 250 // from each end of each stream, for Run.ErrorLine
 
 	// omittedLines replaces the lines between the first and the last ones.
 	omittedLines = "…"
@@ -69,16 +68,31 @@ func (r *Run) KeepFirstErrors(result run.Result) {
 // KeepErrorLine sets ErrorLine. It reads the output that was kept for reports, because Output may lack the beginning of a
 // long stack trace.
 func (r *Run) KeepErrorLine(result run.Result) {
-	text := cmp.Or(strings.TrimSpace(result.Stderr.Text), strings.TrimSpace(result.Stdout.Text))
-	all := strings.Split(text, "\n")
-	if len(all) > 2*searchedLines {
-		all = slices.Delete(all, searchedLines, len(all)-searchedLines)
+	line := errortext.ExplanationOfStreams(searched(result.Stdout.Text), searched(result.Stderr.Text))
+	r.ErrorLine = strings.Clone(beginning(line)) // The record must not keep the whole output in memory.
+}
+
+// searched returns the lines at both ends of a text that are not blank, with their indentation. It does not split the
+// rest, which may have millions of lines.
+func searched(text string) []string {
+	var first, last []string
+	add := func(lines []string, line string) []string {
+		if line = errortext.VisiblePart(run.StripEscapes(line)); line != "" {
+			return append(lines, beginning(line))
+		}
+		return lines
 	}
-	var lines []string
-	for _, line := range all {
-		lines = appendQuoted(lines, errortext.VisiblePart(line))
+	for text != "" && len(first) < searchedLines {
+		var line string
+		line, text, _ = strings.Cut(text, "\n")
+		first = add(first, line)
 	}
-	r.ErrorLine = errortext.Explanation(lines)
+	for text != "" && len(last) < searchedLines {
+		end := strings.LastIndexByte(text, '\n')
+		last, text = add(last, text[end+1:]), text[:max(end, 0)]
+	}
+	slices.Reverse(last)
+	return append(first, last...)
 }
 
 // firstQuoted returns the first lines of a text that are not blank.
@@ -110,16 +124,21 @@ func errorLines(output []Line) []string {
 
 // appendQuoted appends the beginning of a line, unless the line is blank.
 func appendQuoted(lines []string, line string) []string {
-	line = strings.TrimSpace(line)
+	line = strings.TrimSpace(run.StripEscapes(line))
 	if line == "" {
 		return lines
 	}
+	return append(lines, beginning(line))
+}
+
+// beginning shortens a line to quotedLength characters.
+func beginning(line string) string {
 	characters := 0
 	for offset := range line {
 		if characters == quotedLength {
-			return append(lines, line[:offset]+" …")
+			return line[:offset] + " …"
 		}
 		characters++
 	}
-	return append(lines, line)
+	return line
 }

@@ -63,6 +63,7 @@ func TestFirstErrorsAreShortenedForOtherNodes(t *testing.T) {
 func TestKeepErrorLine(t *testing.T) {
 	const exception = "java.io.IOException: the export is empty"
 	trace := exception + "\n" + strings.Repeat("\tat org.example.Export.run(Export.java:31)\n", 3*searchedLines)
+	blanks := strings.Repeat("\n", 3*searchedLines)
 	meter := strings.Repeat("\r  0     0    0     0 --:--:-- --:--:--     0", 20)
 	for name, c := range map[string]struct {
 		stdout, stderr string
@@ -74,10 +75,22 @@ func TestKeepErrorLine(t *testing.T) {
 		"saveLimit is 0":       {output: []Line{{Stream: run.StderrName, Text: exception}}},
 		"a long line":          {stderr: strings.Repeat("é", 2*quotedLength), want: strings.Repeat("é", quotedLength) + " …"},
 		"a progress meter":     {stderr: meter + "curl: (18) end of response\n", want: "curl: (18) end of response"},
+		"both streams":         {stdout: "ERROR: no rows\n", stderr: "WARNING: old API\n", want: "ERROR: no rows"},
+		"colours":              {stderr: "\x1b[1;31merror:\x1b[0m locked\n\x1b[2mthe end\n\x1b[0m\n", want: "error: locked"},
+		"an indented line":     {stderr: "Error in model a\n  division by zero\n", want: "Error in model a division by zero"},
+		"the end of much text": {stderr: strings.Repeat("row\n", 3*searchedLines) + "error: locked" + blanks, want: "error: locked"},
 		"no output":            {},
 	} {
 		r := Run{Output: c.output}
 		r.KeepErrorLine(run.Result{Stdout: run.Stream{Text: c.stdout}, Stderr: run.Stream{Text: c.stderr}})
 		assert.Equal(t, c.want, r.ErrorLine, name)
 	}
+}
+
+func TestOnlyTheEndsOfLongOutputAreSearched(t *testing.T) {
+	text := "first\n" + strings.Repeat("row\n", 100_000) + "last"
+	lines := searched(text)
+	assert.Len(t, lines, 2*searchedLines, "lines")
+	assert.LessOrEqual(t, cap(lines), 4*searchedLines, "room for lines")
+	assert.Equal(t, []string{"first", "last"}, []string{lines[0], lines[len(lines)-1]}, "the outermost lines")
 }
