@@ -2,20 +2,27 @@ package history
 
 import "slices"
 
-// A node that has lost its data infers the records of its last runs from the states of the jobs. With a lease backend,
-// the pages that contained the original records are gone by then, so only the nodes that read those pages have the
-// originals.
+// A node never requests its own records. If it has lost the record of a run, with its data or because its disk hung before
+// a crash, it records the run as lost or infers the result from the state. Only other nodes then have the original.
 
-// correct republishes the original of an inferred record, if this replica has received the original from another node.
-// The original is sent as an ordinary change of this replica, and replaces the inferred record on each node; mu is
-// held.
-func (b *recordSet) correct(inferred *Run) {
-	for _, k := range slices.Concat(b.others.runs.of(inferred.Job), b.others.runs.of(hostList(inferred.Job, inferred.Node))) {
-		if !k.value.Inferred && k.value.replaces(inferred) {
-			k.resent = b.nextNumber()
+// correct republishes the original of a run whose worse record has arrived, if this replica has received the original from
+// another node. The original is sent as an ordinary change of this replica, and replaces the worse record on each node; mu
+// is held.
+func (b *recordSet) correct(worse *Run) {
+	if worse == nil || worse.Outcome == "" {
+		return
+	}
+	for k := range b.allRuns(worse.Job, worse.Node) {
+		if k.replicaID != "" && k.value.Outcome != "" && !k.value.Inferred && !k.value.endUnknown() && k.value.replaces(worse) {
+			k.resent, k.arrival = b.nextNumber(), b.nextArrival()
 			b.publish(Entry{Number: k.resent, Run: &k.value})
 		}
 	}
+}
+
+// isCorrection reports whether a run, which may be nil, replaces a record that this replica has written; mu is held.
+func (b *recordSet) isCorrection(run *Run) bool {
+	return run != nil && slices.ContainsFunc(b.own.runs.of(run.Job), func(own *record[Run]) bool { return run.replaces(&own.value) })
 }
 
 // corrections returns the changes that correct has made since the DB was opened; mu is held.

@@ -4,6 +4,9 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // readPage lets a replica read the whole page of another one, and returns what was new.
@@ -35,5 +38,38 @@ func TestWipedNodeGetsTheRealRecord(t *testing.T) {
 		if got := h.ClusterRuns("j", 10); len(got) != 1 || got[0].ID != "real" {
 			t.Errorf("%s has %+v", name, got)
 		}
+	}
+}
+
+// The disk of a node hangs while a run succeeds, so only its peer keeps that record. The node is killed and restarts.
+func TestKnownEndReplacesTheLossOnTheNodeOfTheRun(t *testing.T) {
+	receivers := map[string]func(restarted, peer *DB){
+		"voter":           func(restarted, peer *DB) { catchUp(t, restarted, peer) },
+		"reader of pages": func(restarted, peer *DB) { readPage(restarted, peer) },
+		"confined worker": func(restarted, peer *DB) {
+			restarted.Replica.MergeEssentials(peer.Replica.Excerpt(map[string]uint64{"j": 0}).ByJob["j"])
+		},
+	}
+	for name, receive := range receivers {
+		t.Run(name, func(t *testing.T) {
+			killed, restarted, peer := NewMemory(), NewMemory(), NewMemory()
+			run := Run{ID: "run", Job: "j", Firing: epoch, Attempt: 1, Node: "a", StartedAt: time.Now(), FinishedAt: time.Now(), Outcome: Success}
+			require.NoError(t, killed.AddRun(run))
+			catchUp(t, peer, killed)
+
+			restarted.replicaID = killed.replicaID
+			restarted.Replica.Resume(numberGap)
+			run.markLost()
+			run.FinishedAt = run.StartedAt.Add(time.Second)
+			require.NoError(t, restarted.AddRun(run))
+			catchUp(t, peer, restarted)
+			receive(restarted, peer)
+
+			for node, h := range map[string]*DB{"the node of the run": restarted, "its peer": peer} {
+				runs := h.ClusterRuns("j", 10)
+				require.Len(t, runs, 1, "runs on %s", node)
+				assert.Equal(t, Success, runs[0].Outcome, "outcome on %s", node)
+			}
+		})
 	}
 }

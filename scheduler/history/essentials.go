@@ -88,7 +88,7 @@ func (b *recordSet) newestMiss(job string) *record[Missed] {
 func (r *Replica) MergeEssentials(list []Essential) (news []Entry) {
 	_ = r.change(func() { // a closed DB ignores the records
 		for _, e := range list {
-			if e.ReplicaID != r.replicaID && r.mergeEntry(e.ReplicaID, e.Entry) {
+			if (e.ReplicaID != r.replicaID || r.records.isCorrection(e.Run)) && r.mergeEntry(e.ReplicaID, e.Entry) {
 				news = append(news, e.Entry)
 			}
 		}

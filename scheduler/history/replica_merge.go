@@ -36,9 +36,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
 			if lacking && r.mergeEntry(b.ReplicaID, e) {
 				news = append(news, e)
-			}
-			isInferred := e.Run != nil && e.Run.Inferred
-			if lacking && b.Paged && isInferred {
+			} else if lacking {
 				r.records.correct(e.Run)
 			}
 			if b.Paged && e.Number > known.Upto {
