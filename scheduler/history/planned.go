@@ -71,6 +71,9 @@ func (p PlannedPeriod) compare(q PlannedPeriod) int {
 // relevantUntil returns until when a node that lacks the decision could act differently.
 func (p PlannedPeriod) relevantUntil() time.Time { return timing.Later(p.Until, p.KeepUntil) }
 
+// IsBinding reports whether the period is not over, or was cut short and would otherwise not be over.
+func (p PlannedPeriod) IsBinding(now time.Time) bool { return now.Before(p.relevantUntil()) }
+
 const (
 	// plannedValue names the list of decisions in LocalKV. Older versions keep the value without reading it.
 	plannedValue = "planned periods"
@@ -123,6 +126,9 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 		now := s.pauses.now().UTC()
 		p.At, p.Until, p.Revision = now, timing.Later(p.From, p.Until), uint64(max(0, now.UnixMilli()))
 		p.EntryID, p.KeepUntil = "", time.Time{}
+		if p.IsOver(now) { // The decision must fit into the room of the period that it ends.
+			p.Note, p.By = "", ""
+		}
 		if entry := s.pauses.entries.byName[p.Match]; entry != nil && !p.Pattern {
 			p.EntryID = entry.ID
 		}
@@ -183,13 +189,13 @@ func (s Planned) add(decisions ...PlannedPeriod) (changed bool) {
 func relevantPeriods(list []PlannedPeriod, now time.Time) []PlannedPeriod {
 	list = slices.DeleteFunc(list, func(p PlannedPeriod) bool {
 		isPastPause := p.Kind == PlannedPause && p.HasBegun(now) && now.Sub(p.Until) < pauseKept
-		return !now.Before(p.relevantUntil()) && !isPastPause
+		return !p.IsBinding(now) && !isPastPause
 	})
 	rank := func(p PlannedPeriod) int {
 		switch {
 		case !p.IsOver(now):
 			return 0
-		case now.Before(p.relevantUntil()):
+		case p.IsBinding(now):
 			return 1
 		}
 		return 2

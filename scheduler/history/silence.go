@@ -181,6 +181,9 @@ func (s Silences) Set(decision Silence) (Silence, error) {
 	decision.EntryID = s.entryIDOf(decision)
 	decision.Match = s.storedMatch(decision)
 	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
+	if decision.Until.IsZero() { // The decision must fit into the room of the silence that it ends.
+		decision.Note, decision.By = "", ""
+	}
 	err := s.update(func(list []Silence) []Silence {
 		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {
 			decision.Revision = max(decision.Revision, list[i].Revision+1)

@@ -78,9 +78,7 @@ func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	replica := r.cfg.History.Replica
 	over := truncate(replica.EndsOf(m.Excerpt.Running), maxRunning)
 	found := replica.Excerpt(m.Excerpt.From)
-	out.Pauses = r.pauses.within(maxState)
-	out.Silences = silencesBeside(out.Pauses, r.cfg.History, maxState)
-	out.Planned = plannedWithin(r.cfg.History, maxState)
+	out.Pauses, out.Silences, out.Planned = r.pauses.withDecisions(maxState)
 	out.Excerpt.From = maps.Clone(m.Excerpt.From)
 
 	space := max(maxBody-maxRunning-size(out), minChanges)

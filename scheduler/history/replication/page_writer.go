@@ -159,9 +159,8 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	}
 
 	news := history.Range{After: upto, Upto: math.MaxUint64}
-	m := message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
-	m.Silences = silencesBeside(m.Pauses, w.cfg.History, b.PageLimit())
-	m.Planned = plannedWithin(w.cfg.History, b.PageLimit())
+	m := message{Former: former, FormerUpto: formerUpto}
+	m.Pauses, m.Silences, m.Planned = w.pauses.withDecisions(b.PageLimit())
 	if whole {
 		news.After = 0
 	}

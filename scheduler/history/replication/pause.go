@@ -12,7 +12,7 @@ import (
 
 // pauses chooses the cluster pauses that a message has room for, and merges those of other nodes.
 type pauses struct {
-	local    *history.Pauses
+	db       *history.DB
 	onNews   func([]history.ClusterPause)
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
@@ -27,16 +27,16 @@ func (s *pauses) prune(jobs func() []string) {
 	}
 	if names := jobs(); names != nil {
 		s.pruned = time.Now()
-		s.local.Prune(names)
+		s.db.Pauses.Prune(names)
 		s.outdated.Clear()
 	}
 }
 
-// within returns the cluster pauses that fit into three quarters of limit bytes. Active pauses come first and recent
-// resumes second, each group newest first. The DB also keeps old ended pauses. Those decided over an hour ago come
+// within returns the cluster pauses that fit into three quarters of limit bytes, and into room.
+// Active pauses come first and recent resumes second, each group newest first. The DB also keeps old ended pauses. Those decided over an hour ago come
 // last, and are added only until a quarter of the limit is used.
-func (s *pauses) within(limit int) []history.ClusterPause {
-	all := slices.DeleteFunc(s.local.Cluster(), malformedPause)
+func (s *pauses) within(limit, room int) []history.ClusterPause {
+	all := slices.DeleteFunc(s.db.Pauses.Cluster(), malformedPause)
 	now := time.Now()
 	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
 	var active, recent, ended []history.ClusterPause
@@ -56,8 +56,8 @@ func (s *pauses) within(limit int) []history.ClusterPause {
 	current := slices.Concat(recent, active)
 	slices.Reverse(current)
 	slices.Reverse(ended)
-	current = truncate(current, limit*3/4)
-	return append(current, truncate(ended, limit/4-size(current))...)
+	current = truncate(current, min(limit*3/4, room))
+	return append(current, truncate(ended, min(limit/4, room)-size(current))...)
 }
 
 // merge merges the pauses of another node. If that node still considers an ended pause active, the next message
@@ -66,7 +66,7 @@ func (s *pauses) merge(theirs []history.ClusterPause) {
 	if len(theirs) == 0 || slices.ContainsFunc(theirs, malformedPause) {
 		return
 	}
-	if news := s.local.Merge(theirs); len(news) > 0 {
+	if news := s.db.Pauses.Merge(theirs); len(news) > 0 {
 		s.onNews(news)
 	}
 	active := make(map[string]bool)
@@ -74,7 +74,7 @@ func (s *pauses) merge(theirs []history.ClusterPause) {
 	for _, p := range theirs {
 		active[p.Job] = !p.Over && p.Active(now)
 	}
-	for _, p := range s.local.Cluster() {
+	for _, p := range s.db.Pauses.Cluster() {
 		ended := p.Over || !p.Active(now)
 		if active[p.Job] && ended && !s.outdatedElsewhere(p.Job) {
 			s.outdated.Store(p.Job, now)
@@ -98,7 +98,7 @@ func (s *pauses) decide(p history.ClusterPause, owns func(job string) bool, limi
 	if owns != nil && !s.withinShare(p, owns, limit/8) {
 		return p, fmt.Errorf("%w for a token that is limited to some jobs", history.ErrTooManyPauses)
 	}
-	return s.local.SetEverywhere(p.Pause, p.Over)
+	return s.db.Pauses.SetEverywhere(p.Pause, p.Over)
 }
 
 // hasRoomFor reports whether all active pauses and the new pause fit into half of limit bytes. Otherwise a new node
@@ -108,6 +108,8 @@ func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
 	switch {
 	case p.Over, p.Pattern && p.Job == "*":
 		return true
+	case s.sizeWith(p, inForce)+loadOf(s.db, nil).bytes > acceptedRoom(limit):
+		return false
 	case p.Pattern:
 		return s.sizeWith(p, inForce) <= limit*5/8
 	}
@@ -117,7 +119,7 @@ func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
 // withinShare reports whether the decisions on a client's jobs, including p, fit into share bytes. Recent decisions on
 // patterns count even if they have ended, because a client can invent any number of patterns.
 func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool, share int) bool {
-	endsPause := slices.ContainsFunc(s.local.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
+	endsPause := slices.ContainsFunc(s.db.Pauses.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
 	if p.Over && (endsPause || !p.Pattern) {
 		return true
 	}
@@ -132,13 +134,18 @@ func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool,
 // replaces.
 func (s *pauses) sizeWith(p history.ClusterPause, counts func(history.ClusterPause) bool) int {
 	list := []history.ClusterPause{p}
-	for _, q := range s.local.Cluster() {
+	for _, q := range s.db.Pauses.Cluster() {
 		if counts(q) && !sameSubject(p, q) {
 			q.Pause = q.Shortened()
 			list = append(list, q)
 		}
 	}
 	return size(list)
+}
+
+// activeSize returns the size of the pauses that are in force.
+func (s *pauses) activeSize() int {
+	return size(slices.DeleteFunc(s.db.Pauses.Cluster(), func(p history.ClusterPause) bool { return !inForce(p) }))
 }
 
 func inForce(p history.ClusterPause) bool { return !p.Over && p.Active(time.Now()) }

@@ -23,7 +23,7 @@ func TestPatternsDoNotDisplaceOtherPauses(t *testing.T) {
 		"resumes of a limited token": {mine, true, "other"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &pauses{local: history.NewMemory().Pauses}
+			s := &pauses{db: history.NewMemory()}
 			decide := func(job string, over bool, owns func(string) bool) error {
 				p := history.Pause{Job: job, Pattern: strings.Contains(job, "*"), Since: time.Now()}
 				_, err := s.decide(history.ClusterPause{Pause: p, Over: over}, owns, limit)
@@ -43,7 +43,7 @@ func TestPatternsDoNotDisplaceOtherPauses(t *testing.T) {
 				t.Error(err)
 			}
 			for _, job := range []string{"paused", "resumed", tt.next} {
-				if !slices.ContainsFunc(s.within(limit), func(p history.ClusterPause) bool { return p.Job == job }) {
+				if !slices.ContainsFunc(s.within(limit, limit), func(p history.ClusterPause) bool { return p.Job == job }) {
 					t.Errorf("a message lacks %s", job)
 				}
 			}

@@ -18,8 +18,8 @@ import (
 const (
 	// maxPlanned is how many periods can be planned at a time. On small pages, their size is the tighter limit.
 	maxPlanned = 100
-	// The periods that are not over may take one plannedShare of a message, and all decisions one decisionsShare.
-	plannedShare, decisionsShare = 8, 6
+	// The periods that are not over may take one plannedShare of a message.
+	plannedShare = 8
 )
 
 // ErrTooManyPeriods means that a further planned period could not be shared with all nodes.
@@ -52,8 +52,8 @@ func (r *Replicator) Plan(ctx context.Context, period history.PlannedPeriod, own
 
 // decidePeriod stores a decision if it is within the limits. Ending a period is always possible.
 func (r *Replicator) decidePeriod(period history.PlannedPeriod, owns func(pattern string) bool) (shared SharedPeriod, err error) {
-	r.silencing.Lock()
-	defer r.silencing.Unlock()
+	r.pauses.deciding.Lock()
+	defer r.pauses.deciding.Unlock()
 	db := r.cfg.History.Planned()
 	if !period.IsOver(time.Now()) {
 		isReplaced := func(p history.PlannedPeriod) bool { return p.SameSubject(period) && p.From.Equal(period.From) }
@@ -61,6 +61,9 @@ func (r *Replicator) decidePeriod(period history.PlannedPeriod, owns func(patter
 		stored.At, stored.KeepUntil, stored.Revision = period.From, period.Until, uint64(max(0, period.From.UnixMilli())) // for their size
 		if err := checkPlannedLimits(append(slices.DeleteFunc(db.Open(), isReplaced), stored), owns, r.stateLimit()); err != nil {
 			return shared, err
+		}
+		if !r.hasRoomFor(stored, owns) {
+			return shared, fmt.Errorf("%w: %s", ErrTooManyPeriods, fullText)
 		}
 	}
 	shared.Decision, shared.DiskError = db.Set(period)
@@ -80,11 +83,6 @@ func checkPlannedLimits(open []history.PlannedPeriod, owns func(pattern string) 
 		return fmt.Errorf("%w for a token that is limited to some jobs", ErrTooManyPeriods)
 	}
 	return nil
-}
-
-// plannedWithin returns the decisions for a message of limit bytes.
-func plannedWithin(db *history.DB, limit int) []history.PlannedPeriod {
-	return truncate(db.Planned().All(), limit/decisionsShare)
 }
 
 // mergePlanned applies the decisions of another node, and passes any change on as mergeSilences does.

@@ -102,8 +102,6 @@ type Replicator struct {
 	pauses  *pauses
 	page    *pageWriter
 
-	silencing sync.Mutex // keeps concurrent silences from exceeding the limits together
-
 	mu      sync.Mutex              // guards what follows
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network Network                 // nil: there is none
@@ -128,7 +126,7 @@ func New(cfg Config) *Replicator {
 		followers: map[string]map[*peer]bool{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.pauses = &pauses{local: cfg.History.Pauses, onNews: r.pausesArrived, changed: r.changed}
+	r.pauses = &pauses{db: cfg.History, onNews: r.pausesArrived, changed: r.changed}
 	r.page = &pageWriter{cfg: &r.cfg, pauses: r.pauses, changed: r.changed, urgent: make(chan struct{}, 1),
 		backlogs: map[string]backlog{}, orphans: map[string]orphan{}}
 	r.done.Go(r.run)

@@ -69,13 +69,16 @@ func (r *Replicator) tellAll(ctx context.Context, m message, isApplied func(repl
 
 // decideSilence stores a decision if it is within the limits. Ending a silence is always possible.
 func (r *Replicator) decideSilence(decision history.Silence, owns func(pattern string) bool) (shared SharedSilence, err error) {
-	r.silencing.Lock()
-	defer r.silencing.Unlock()
+	r.pauses.deciding.Lock()
+	defer r.pauses.deciding.Unlock()
 	db := r.cfg.History.Silences()
 	if !decision.Until.IsZero() {
 		others := slices.DeleteFunc(db.Active(), decision.SameSubject)
 		if err := checkSilenceLimits(append(others, decision), owns, r.stateLimit()); err != nil {
 			return shared, err
+		}
+		if !r.hasRoomFor(decision, owns) {
+			return shared, fmt.Errorf("%w: %s", ErrTooManySilences, fullText)
 		}
 	}
 	shared.Decision, shared.DiskError = db.Set(decision)
@@ -96,16 +99,6 @@ func checkSilenceLimits(active []history.Silence, owns func(pattern string) bool
 		return fmt.Errorf("%w for a token that is limited to some jobs", ErrTooManySilences)
 	}
 	return nil
-}
-
-// silencesBeside returns the decisions for a message of limit bytes that also contains pauses. Together they take at
-// most three quarters of the message. Pauses take precedence, because a lost pause would start jobs.
-func silencesBeside(pauses []history.ClusterPause, db *history.DB, limit int) []history.Silence {
-	all := db.Silences().All()
-	if len(all) == 0 {
-		return nil
-	}
-	return truncate(all, min(limit/2, limit*3/4-size(pauses)))
 }
 
 // mergeSilences applies the decisions of another node. It passes any change on to this node's page, which may outlive

@@ -91,9 +91,7 @@ func newestRanges(missing map[string][]history.Range, limit int) map[string][]hi
 
 // state returns what nodes compare besides their records, within maxState.
 func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, []history.PlannedPeriod, *history.Seen) {
-	pauses := r.pauses.within(maxState)
-	silences := silencesBeside(pauses, r.cfg.History, maxState)
-	planned := plannedWithin(r.cfg.History, maxState)
+	pauses, silences, planned := r.pauses.withDecisions(maxState)
 	return pauses, silences, planned, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences)-size(planned))
 }
 
