@@ -113,6 +113,8 @@ type Peer struct {
 	Stopping   bool   `json:"stopping,omitempty"`
 	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
 	Impaired bool `json:"impaired,omitempty"`
+	// NoMajority is set if the peer agrees with this node, which has a majority, but reaches too few voters itself.
+	NoMajority bool `json:"no_majority,omitempty"`
 	// Slow is as in Cluster. It is not set together with Impaired.
 	Slow bool     `json:"slow,omitempty"`
 	Tags []string `json:"tags,omitempty"`

@@ -11,6 +11,17 @@ func (v *View) PeerIsQuorate(p *Peer) bool {
 	return !p.Worker && len(p.MutualAgreeing)+1 >= Quorum(cmp.Or(p.DeclaredSize, v.Size()))
 }
 
+// IsHalfConnected reports whether a peer with the same shared jobs answers, but lacks the majority that this node has.
+func (v *View) IsHalfConnected(p *Peer) bool {
+	if !v.Quorate() || p.Status != StatusAgreed || p.Stopping || p.NoSharedJobs {
+		return false
+	}
+	if p.Worker {
+		return len(p.MutualAgreeing) < v.quorum
+	}
+	return !v.PeerIsQuorate(p)
+}
+
 // Outvoted reports whether the cluster is controlled by a node whose job definitions may differ from this
 // node's. v may be nil.
 func (v *View) Outvoted() bool {

@@ -3048,6 +3048,7 @@ components:
         away: {type: boolean, description: "The peer does not answer, and the voters will remove it if that lasts. That alone is no problem."}
         no_shared_jobs: {type: boolean, description: "Such a peer has only jobs of its own, and counts as agreed."}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
+        no_majority: {type: boolean, description: "The peer agrees with this node, which has a majority, but reaches too few voters itself."}
         slow: {type: boolean, description: "The peer's connection to the voters is too slow to start Leader jobs. It owns a job only if no other node can."}
         older_version: {type: boolean, description: "The peer is older than the previous release. It is refused, and counts as unreachable."}
         certificate_renew_at: {$ref: "#/components/schemas/Instant"}

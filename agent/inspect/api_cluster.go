@@ -68,6 +68,7 @@ func APICluster(v *election.View, failure error) api.Cluster {
 			Stopping:       p.Stopping,
 			Impaired:       p.Impaired,
 			Slow:           p.Slow,
+			NoMajority:     v.IsHalfConnected(&p),
 			Worker:         p.Worker,
 			Confined:       p.Confined,
 			Indirect:       p.Indirect,

@@ -848,6 +848,7 @@
  * @property {boolean} [away]
  * @property {boolean} [no_shared_jobs]
  * @property {boolean} [impaired]
+ * @property {boolean} [no_majority]
  * @property {boolean} [slow]
  * @property {boolean} [older_version]
  * @property {Instant} [certificate_renew_at]
