@@ -65,7 +65,7 @@ func (p pastRounds) valuesOf(first api.Step) map[string]string {
 func (p pastRounds) starterOf(first api.Step) *jobRun {
 	own := *p.command
 	own.job = first.Name
-	return &jobRun{command: &own, at: p.at, from: p.from, to: p.to, again: p.again, wait: p.wait, set: p.valuesOf(first)}
+	return &jobRun{command: &own, at: p.at, from: p.from, to: p.to, again: p.again, wait: p.wait, longest: p.longest, set: p.valuesOf(first)}
 }
 
 func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) error {
@@ -119,7 +119,10 @@ func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) e
 	if err := p.startRound(ctx, firing); err != nil || !wait {
 		return err
 	}
-	return p.followRound(ctx, api.At(firing), firstJobs(&before)...)
+	began := p.Now()
+	err := p.followRound(ctx, api.At(firing), firstJobs(&before)...)
+	p.longest = max(p.longest, p.Now().Sub(began))
+	return err
 }
 
 // wouldStartPartly reports whether the agent would accept only one of the first jobs of a round. The first start uses up the

@@ -24,6 +24,7 @@ type jobRun struct {
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
+	longest     time.Duration     // of the past firings that -from has run so far
 	output      sync.Mutex        // held while runs are followed and something is printed
 	results     []startResult     // for -format=json
 }
@@ -46,7 +47,8 @@ and prints the run ID. yacron2 run starts it on its owner instead.`+startHelp)
 const startHelp = `
 
 With concurrencyPolicy: Forbid, nothing starts while the job is running on any
-node; -from waits up to 30 seconds for its end.
+node. With Replace, the same applies to -at and -from. -from waits for the end
+of that run, for up to 30 seconds plus twice its own longest run.
 
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
@@ -284,11 +286,12 @@ func (c *jobRun) backfill(ctx context.Context) error {
 // that run is stuck.
 const forbidWait = 30 * time.Second
 
-// startUnlessForbidden starts a firing. While Forbid refuses the start, it waits for up to forbidWait.
+// startUnlessForbidden starts a firing. While the concurrency policy refuses the start, it waits for up to forbidWait,
+// and longer if the job is known to be slow: a firing that has waited for the previous past firing goes first.
 func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.Start, error) {
 	start, err := c.start(ctx, at)
 	for err == nil && start.Code == api.StartForbidden {
-		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait)); !c.Now().Before(c.giveUp) {
+		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait+2*c.longest)); !c.Now().Before(c.giveUp) {
 			break
 		}
 		c.hintf("waiting: %s", plain(start.Reason))
@@ -316,11 +319,13 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 		return "did not start: " + start.Reason, false
 	}
 	c.giveUp = time.Time{}
+	began := c.Now()
 	r, err := c.waitForRun(ctx, start)
 	if err != nil {
 		return "started, result unknown: " + err.Error(), false
 	}
 	c.recordEnd(r)
+	c.longest = max(c.longest, c.Now().Sub(began))
 	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
 }
 

@@ -7,12 +7,13 @@ type activity struct {
 	runsHere         bool // granted to this node
 	runsElsewhere    bool // on another node that is alive, or outside of this state
 	runsOnSilentNode bool
+	runsPastFiring   bool // one of the runs that count comes from a backfill
 	retryWaits       bool
 	catchingUp       bool // see planner.isCatchingUp
 
 	// decideWaitingWork updates the following fields as it goes from the oldest round to the newest.
 	newerWaiting      int  // the number of waiting first attempts not visited yet
-	olderIsQueued     bool // older work is waiting only for its slots or its assignment
+	olderIsQueued     bool // older work is waiting only for its slots, its assignment or a past firing
 	olderCatchUpWaits bool
 	queueFits         bool // the queue was counted, and is not too long
 }
@@ -21,12 +22,15 @@ type activity struct {
 // node does not count, because a dead node would otherwise block the job for a day.
 func (a *activity) isRunning() bool { return a.runsHere || a.runsElsewhere }
 
+// isHeldUpByPastFiring reports whether the job counts as running because of a backfill.
+func (a *activity) isHeldUpByPastFiring() bool { return a.isRunning() && a.runsPastFiring }
+
 // isBusy reports whether the job is running or is waiting for a retry.
 func (a *activity) isBusy() bool { return a.isRunning() || a.retryWaits }
 
 // activityOf returns the activity of a job.
 func (p *planner) activityOf(job string) *activity {
-	a := &activity{runsElsewhere: p.conflictsOutsideState(job)}
+	a := &activity{runsElsewhere: p.conflictsOutsideState(job), runsPastFiring: p.runsPastFiringOutside(job)}
 	for i := range p.state.Rounds {
 		r := &p.state.Rounds[i]
 		w := p.chain.work(r, job)
@@ -34,6 +38,7 @@ func (p *planner) activityOf(job string) *activity {
 			continue
 		}
 		a.catchingUp = a.catchingUp || p.isCatchingUp(r, w)
+		a.runsPastFiring = a.runsPastFiring || p.chain.isPastFiring(r.Firing, w.RequestedAt) && p.isRunning(r, w)
 		switch {
 		case w.isHeldBy(p.in.Agent.Holder):
 			a.runsHere = true

@@ -35,7 +35,7 @@ func (c *candidate) catchUpIfDelayed() {
 	if w.Kind != Scheduled || w.isRetry() || w.Replacing {
 		return
 	}
-	olderWaits := c.activity.catchingUp || w.wasOvertaken() || c.olderFiringIsInBacklog()
+	olderWaits := c.activity.catchingUp || c.activity.isHeldUpByPastFiring() || w.wasOvertaken() || c.olderFiringIsInBacklog()
 	if c.mustCatchUp(c.job, c.round.Firing, olderWaits, c.newerFiringWaits()) {
 		c.markAsCatchUp(w, c.job, c.round.Firing)
 		c.activity.catchingUp = true

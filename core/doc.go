@@ -40,9 +40,11 @@
 //	upstream.go, catchup.go, retry*.go, last_failure.go  after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
 //	loop_contact.go, loop_absence.go, recorded_end.go    lostAfter
+//	release.go                                           grants and tickets that their node cannot use
 //	values.go, loop_values.go, attempt.go                which record a step takes its values from
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
+//	past_firing.go                                       how a backfill and the current firings take turns
 //	slots.go, loop_slots.go, loop_node_slots.go          shared limits, and the limits of each node
 //	timetable_change.go, membership.go, assign.go        reloads
 //	fallback*.go                                         PreferLeader without a majority
@@ -95,7 +97,7 @@
 //
 // The one exception is a backfill, which is a user's request to run a job for a past firing. If the round of that
 // firing has finished, the backfill relies on the history's record that the job did not start in that round; see
-// [Request].PassedOver.
+// [Request].PassedOver and [Release].
 //
 // The core reads the following from the history. Each item also says what happens if the information arrives late.
 //
@@ -108,7 +110,8 @@
 //   - Runs in progress that the state does not show, such as runs under a former name of the job. If the record of such
 //     a run arrives late, one new run may overlap with it, even if the job's concurrency policy is Forbid.
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
-//   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running.
+//   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running. The
+//     same applies to the [Release] of a grant that such a holder has not used.
 //   - The newest result, for onlyIfLastSucceeded. The state tracks the failures of its own runs, so a late
 //     record matters only for runs that a different state granted.
 //   - Runs that were granted by a state that all reachable nodes have since lost. Until their records arrive,

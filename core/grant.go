@@ -81,7 +81,9 @@ func (c *candidate) decide(result *pass) {
 	}
 	run := c.chain.run(c.round, w)
 	if assignment == assignmentUnknown || c.lacksSlots(run, c.job) {
-		c.activity.olderIsQueued = true
+		if c.job.Concurrency == Allow || !c.isPastFiring() {
+			c.activity.olderIsQueued = true
+		}
 		if c.job.needsSlots() {
 			result.tickets = append(result.tickets, c.ticket(c.round, w, c.job))
 		}
@@ -91,6 +93,7 @@ func (c *candidate) decide(result *pass) {
 	c.recordTurn()
 	c.grant(c.round, w, c.job)
 	c.activity.runsHere = true
+	c.activity.runsPastFiring = c.activity.runsPastFiring || c.isPastFiring()
 	if c.supersedeOlderRetries() {
 		result.endedWork = true
 	}
@@ -128,7 +131,8 @@ func (p *planner) nextToken(r *Round, w *Work) uint64 {
 		return max(p.state.Token, p.in.LeaseToken)
 	}
 	afterLostWrites := max(r.earliestGrant(w), p.lostUpTo())
-	return max(p.state.Token+1, lowestTokenAt(min(afterLostWrites, p.in.Now)))
+	released := p.in.Facts[w.Job].releaseOf(p.chain.run(r, w), p.in.Agent.Holder).Token
+	return max(p.state.Token+1, released+1, lowestTokenAt(min(afterLostWrites, p.in.Now)))
 }
 
 // lowestTokenAt derives a minimum token from the time, so that tokens keep increasing after a state is lost.

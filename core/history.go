@@ -20,6 +20,8 @@ type JobFacts struct {
 	FormerName []Record
 	// EndedUnderFormerName is like Ended for that name. It counts only for OnlyIfLastSucceeded.
 	EndedUnderFormerName []Record
+	// Releases lists the job's recent releases. It must include those of this node from the moment that Ready returns them.
+	Releases []Release
 	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
 	RunsHere bool
 }

@@ -85,6 +85,14 @@ func (j *Job) longestWait() Time {
 	return max(j.Deadline, j.MissedWithin)
 }
 
+// latestQueuedStart is like latestStart for a firing that has to queue, whether or not the job usually queues.
+func (j *Job) latestQueuedStart(firing Time) Time {
+	if j.MissedWithin == 0 {
+		return 0
+	}
+	return firing + max(j.Deadline, j.MissedWithin)
+}
+
 // latestStart returns the last instant at which a firing may start. 0 means that there is no limit.
 func (j *Job) latestStart(firing Time) Time {
 	if wait := j.longestWait(); wait != 0 {

@@ -19,6 +19,8 @@ type Entry struct {
 	NoRetry bool `json:",omitempty"`
 	// ContactLimit is from the definition with which the run has started.
 	ContactLimit ContactLimit `json:",omitzero"`
+
+	released bool // the Loop has published a Release with the result
 }
 
 // reportOwnRuns copies the results of this node's runs from its journal into the state. Each node does this

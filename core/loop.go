@@ -44,6 +44,7 @@ type Clock struct {
 // fields, except that it may deliver Answers after Start.
 type Effects struct {
 	Answers   []Answer
+	Release   []Release // add to the history, which must store them before it passes them on; see JobFacts.Releases
 	Publish   []Outcome // add to the history if missing, then call Loop.Delivered
 	Start     []Start   // add to the journal, then start the processes
 	Cancel    []Run
@@ -68,6 +69,9 @@ type trackedChain struct {
 	requests           []Request
 	assignmentRequests []Run
 	assignedFirings    map[Mark]bool
+
+	// proposedGrants holds the unused grants that are not released yet.
+	proposedGrants map[Run]proposedGrant
 
 	// borrowed is OtherLanes.Borrowed, for a chain in the Alone lane.
 	borrowed map[Mark]bool
@@ -141,6 +145,7 @@ func (l *Loop) Ready(now Clock) Effects {
 		l.reviewChains()
 	}
 	l.forwardAssignmentRequests()
+	l.releaseTickets()
 	l.review(&l.slots.trackedKey, l.slotsNeedUpdate)
 	nextTimer := sooner(l.retryAt, sooner(l.interruptRunsOutOfContact(), l.askToConfirmAbsences()))
 
@@ -159,6 +164,7 @@ func (l *Loop) reviewChains() {
 	for _, t := range l.chainsToReview() {
 		t.touched = false
 		l.expireRequests(t)
+		l.releaseGrants(t)
 		l.review(&t.trackedKey, func() bool { return l.needsUpdate(t) })
 	}
 	l.touched = nil

@@ -76,6 +76,9 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 	// so that the next plan recognises them.
 	for _, start := range d.Starts {
 		put(&t.unusedGrants, start.Run, true)
+		if start.mayBeReleased() && leaseToken == 0 { // The history of a lease backend travels through the same store.
+			put(&t.proposedGrants, start.Run, proposedGrant{max(start.Token, t.proposedGrants[start.Run].token), l.clock.Uptime})
+		}
 	}
 	for _, a := range d.Answers {
 		if a.Reply == Accepted {
@@ -131,7 +134,8 @@ func (l *Loop) act(t *trackedChain) {
 	l.publish(t)
 	l.returnAssignmentAnswers(t)
 	l.updateBorrowed(t)
-	t.decision, t.outboxBefore, t.unusedGrants = nil, nil, nil
+	proposed := t.proposedGrants
+	t.decision, t.outboxBefore, t.unusedGrants, t.proposedGrants = nil, nil, nil, nil
 
 	for _, run := range l.givenUpRuns(t, &d.State) {
 		l.kill(run)
@@ -142,8 +146,11 @@ func (l *Loop) act(t *trackedChain) {
 	for _, start := range d.Starts {
 		switch {
 		case !l.mayUseGrant(t, start):
-			// The next plan releases the unused grant, and decides again. A manual start gets its answer then.
+			// The next plan returns the unused grant, and decides again. A manual start gets its answer then.
 			put(&t.unusedGrants, start.Run, true)
+			if g, found := proposed[start.Run]; found {
+				put(&t.proposedGrants, start.Run, g)
+			}
 			t.changed = true
 			if start.Kind == Manual {
 				d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return a.ID == start.Request })

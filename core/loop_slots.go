@@ -17,6 +17,8 @@ type trackedSlots struct {
 	seen   map[Run]Holder // the held tickets in the value that was planned last
 	next   Queue          // the result of that plan
 
+	proposed map[Run]Time // Ticket.Due of this node's tickets that the store may contain, unless they are released
+
 	running Slots               // the limits that this node's running jobs use
 	waiting map[string][]Ticket // the tickets of this node's chains, by limit, in queue order
 }
@@ -122,13 +124,14 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 			presence[t.claim()] = l.presenceOfTicket(t)
 		}
 	}
-	l.slots.next = PlanSlots(q, l.ownTickets(&l.slots), l.slots.sizes, l.agent.Holder, presence)
+	l.slots.next = PlanSlots(q, l.renewReleased(l.ownTickets(&l.slots)), l.slots.sizes, l.agent.Holder, presence)
 	return l.slots.next.encode(), nil
 }
 
 // presenceOfTicket returns the presence of the holder of another node's ticket.
 func (l *Loop) presenceOfTicket(t Ticket) Presence {
-	if t.Held && l.hasRecordedEnd(t) {
+	facts := l.factsOf(t)
+	if t.Held && l.hasRecordedEnd(t, facts) || facts.releaseOf(t.Run, t.Holder).voids(t) {
 		return Gone
 	}
 	if limit := l.contactLimitOf(t.Run); limit.isSet() && t.Held {
@@ -170,6 +173,7 @@ func (l *Loop) slotsNeedUpdate() bool {
 
 func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
 	next, err := l.planSlots(value, fence)
+	l.rememberTickets()
 	// The write may succeed without confirmation, so the slots that it releases must no longer count as held.
 	kept := l.slots.next.slotsOf(l.agent.Holder)
 	maps.DeleteFunc(l.slots.held, func(run Run, uses []string) bool { return !kept.cover(run, uses) })
@@ -180,6 +184,8 @@ func (l *Loop) slotsStored() {
 	l.slots.changed = true
 	l.slots.held = l.slots.next.slotsOf(l.agent.Holder)
 	l.slots.heldAt = l.slots.proposedAt
+	l.slots.proposed = nil
+	l.rememberTickets()
 	for run := range l.slots.held {
 		l.touch(run.Chain).changed = true
 	}

@@ -66,6 +66,7 @@ const (
 	NoTrace                          // the holder is gone, or its journal does not have the run
 	CancelledByUser                  // a person has cancelled the retry
 	JobMissing                       // this node had the job, but the node that decided at the time did not
+	Released                         // its holder lost the majority before it could use the grant
 )
 
 // isDelivered reports whether the outcome has reached the history, and so may leave the outbox.

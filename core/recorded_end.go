@@ -43,8 +43,8 @@ func (p *planner) acceptRecordedEnd(r *Round, w *Work) {
 }
 
 // hasRecordedEnd is like acceptRecordedEnd for the slots of another node's run.
-func (l *Loop) hasRecordedEnd(t Ticket) bool {
-	record, from := l.cluster.Facts(LaneOf(t.Chain), t.Job).provenEnd(t.Run, l.clock.Wall)
+func (l *Loop) hasRecordedEnd(t Ticket, facts JobFacts) bool {
+	record, from := facts.provenEnd(t.Run, l.clock.Wall)
 	if from > l.clock.Wall {
 		l.slots.wake = sooner(l.slots.wake, from)
 		return false

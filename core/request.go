@@ -95,6 +95,7 @@ const (
 	NotReached   // the step depends on unfinished work or a missing approval, so a Backfill needs Again
 	Unconfirmed  // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 	NoValues     // the node lacks the record of one of Request.Sources
+	CurrentFirst // the job is running or due, and a Backfill must not displace that firing
 )
 
 // Answer is the reply to a request.

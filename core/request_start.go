@@ -14,11 +14,11 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 		if p.lacksValues(q) {
 			return nil, NoValues
 		}
-		if reply := p.replaceForRequest(q, j); reply != Accepted {
-			return nil, reply
+		if j.Concurrency == Replace && q.Action != Backfill {
+			p.replaceOwnRuns(j.Name)
 		}
 		if reply := p.admit(q, j); reply != Accepted {
-			if j.Concurrency == Replace {
+			if j.Concurrency == Replace && q.Action != Backfill {
 				p.manualStartWaits = append(p.manualStartWaits, j.Name)
 			}
 			return nil, reply
@@ -37,22 +37,6 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 		p.grant(r, w, j)
 	}
 	return w, Accepted
-}
-
-// replaceForRequest cancels the runs that a manual start replaces, unless the start would still be refused
-// once they had ended.
-func (p *planner) replaceForRequest(q Request, j *Job) Reply {
-	if j.Concurrency != Replace || !p.activityOf(j.Name).runsHere {
-		return Accepted
-	}
-	for _, w := range p.workToRepeat(q) {
-		isReplaced := w.Job == j.Name && w.isHeldBy(p.in.Agent.Holder)
-		if p.isRunning(p.state.Rounds.At(q.Firing), w) && !isReplaced {
-			return StillRunning
-		}
-	}
-	p.replaceOwnRuns(j.Name)
-	return Accepted
 }
 
 // renewGrant grants a manual start again if an earlier write has applied its request, but that grant was not used.
@@ -79,6 +63,8 @@ func (p *planner) admit(q Request, j *Job) Reply {
 	switch {
 	case j.Concurrency == Forbid && a.isRunning():
 		return StillRunning
+	case p.yieldsToCurrentFiring(q, j):
+		return CurrentFirst
 	case j.Concurrency == Replace && a.runsHere:
 		return stillWaiting
 	case p.lacksSlots(run, j):

@@ -254,12 +254,12 @@ func jobFailedLastTime(c *candidate) verdict {
 }
 
 // forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job runs on a node that is alive,
-// or waits for a slot.
+// or waits for a slot. A past firing does not count; see waitsForPastFiring.
 func forbidOverlap(c *candidate) verdict {
 	if c.job.Concurrency != Forbid || c.work.Kind == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
-	if c.activity.isRunning() || c.activity.olderIsQueued {
+	if c.activity.isRunning() && !c.activity.runsPastFiring || c.activity.olderIsQueued {
 		return skipped(Running)
 	}
 	return undecided
@@ -271,7 +271,7 @@ func replaceIsNotPossible(c *candidate) verdict {
 	if c.job.Concurrency != Replace || c.work.Kind == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
-	if c.activity.runsElsewhere && !c.work.Replacing {
+	if c.activity.runsElsewhere && !c.activity.runsPastFiring && !c.work.Replacing {
 		return skipped(Running)
 	}
 	newerTakesItsPlace := c.activity.newerWaiting > 0 && c.nextFiringHasItsTurn()

@@ -11,6 +11,8 @@ var waitRules = []struct {
 	{"wait-upstream", waitsForUpstream},
 	{"wait-approval", waitsForApproval},
 	{"wait-owner", waitsForOwner},
+	{"wait-past-firing", waitsForPastFiring},
+	{"wait-current-firing", waitsForCurrentFiring},
 	{"wait-borrowed", waitsForBorrowedRetry},
 	{"wait-delay", waitsForDelay},
 	{"wait-elsewhere", waitsForOtherNodes},
@@ -111,7 +113,7 @@ func (c *candidate) takesTurns() bool {
 // cancelsRunsAndWaits implements "concurrencyPolicy: Replace": the firing cancels the runs on this node, and starts
 // when they have ended, however long that takes.
 func cancelsRunsAndWaits(c *candidate) bool {
-	if c.job.Concurrency != Replace || !c.activity.runsHere || c.work.isRetry() {
+	if c.job.Concurrency != Replace || !c.activity.runsHere || c.work.isRetry() || c.isPastFiring() {
 		return false
 	}
 	c.recordTurn()

@@ -8,6 +8,9 @@ func (p *planner) settle() {
 		if w.Phase == Granted && w.Holder != p.in.Agent.Holder {
 			p.acceptRecordedEnd(r, w)
 		}
+		if w.Phase == Granted && w.Holder != p.in.Agent.Holder {
+			p.acceptRelease(r, w)
+		}
 		if w.Phase == Granted && p.isGone(r, w) {
 			p.endRunOfGoneHolder(r, w)
 		}

@@ -95,6 +95,20 @@ var faults = map[string]func(*node){
 		n.delaysWrites = false
 		n.finishWrites(false)
 	},
+	"write-and-half-cut": func(n *node) {
+		n.delaysWrites = false
+		n.finishWrites(false)
+		n.setCutOff(true)
+		n.stillHeard = true
+	},
+	"drop-writes": func(n *node) {
+		for _, w := range n.writes {
+			n.loop.Failed(w.key, n.clock())
+		}
+		n.delaysWrites, n.writes = false, nil
+		n.setCutOff(true)
+		n.stillHeard = true
+	},
 	"write-and-crash": func(n *node) {
 		n.finishWrites(false)
 		n.crash()
@@ -140,6 +154,8 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.failsForGood = true
 		case "unkillable":
 			j.unkillable = true
+		case "slowToCancel":
+			j.cancelTakes = 10_000
 		case "forbid":
 			j.Concurrency = Forbid
 		case "replace":
@@ -181,10 +197,13 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [again] [JOB=RESULT[@[ASKED]]]...].
+// parseRequest reads ACTION JOB [FIRING [again [with]] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: args[1], At: w.now, Again: slices.Contains(args, "again")}
+	if slices.Contains(args, "with") {
+		q.With = []string{q.Job}
+	}
 	if len(args) > 2 {
 		q.Firing = w.parseTime(args[2])
 	}
@@ -265,9 +284,11 @@ var (
 		Late: "late", Down: "down", NoNode: "no node", ClockJump: "clock jump", Superseded: "superseded", Overflow: "overflow",
 		Changed: "changed", Fenced: "fenced", Paused: "paused", Running: "running", LastFailed: "last failed", Upstream: "upstream",
 		Rejected: "rejected", Resolved: "resolved", NoTrace: "no trace", CancelledByUser: "by user", JobMissing: "job missing",
+		Released: "released",
 	}
 	replyNames = map[Reply]string{
 		Accepted: "accepted", NoSuchJob: "no such job", StillRunning: "still running", HasRun: "has run", MayHaveRun: "may have run",
 		NotWaiting: "not waiting", NotReached: "not reached", Unconfirmed: "unconfirmed", NoValues: "no values",
+		CurrentFirst: "current first",
 	}
 )

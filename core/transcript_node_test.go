@@ -18,6 +18,7 @@ type node struct {
 	stillHeard     bool // although the node is cut off, the others hear it and get its records
 	holder         Holder
 	journal        map[Run]Entry
+	releases       []Release
 	lastContact    Time // an uptime, or 0
 	testAgent
 }
@@ -155,6 +156,11 @@ func (n *node) Role(chain, _ string) Role {
 // the node is still heard. So the transcripts show that nothing else depends on records arriving.
 func (n *node) Facts(_ Lane, job string) JobFacts {
 	facts := JobFacts{Pauses: n.pauses[job]}
+	for _, other := range n.nodes {
+		if other == n || other.audible() {
+			facts.Releases = append(facts.Releases, other.releases...)
+		}
+	}
 	for _, r := range n.runs {
 		arrived := r.node == n || r.node.stillHeard || r.AloneSince != 0 && !r.node.cutOff && !n.cutOff
 		record := r.Record
@@ -196,6 +202,10 @@ func (n *node) step() (busy bool) {
 	for _, a := range e.Answers {
 		n.print(n, "answer", replyNames[a.Reply])
 	}
+	if len(e.Release) > 0 {
+		n.releases = append(n.releases, e.Release...)
+		n.clusterChanged()
+	}
 	for _, o := range e.Publish {
 		if o.Result != Succeeded {
 			n.print(n, "record", formatOutcome(o))
@@ -206,8 +216,8 @@ func (n *node) step() (busy bool) {
 		n.start(start)
 	}
 	for _, r := range n.runs {
-		if slices.Contains(e.Cancel, r.run) {
-			r.endsAt, r.result = n.uptime, Cancelled
+		if slices.Contains(e.Cancel, r.run) && r.result != Cancelled {
+			r.endsAt, r.result = n.uptime+r.cancelTakes, Cancelled
 		}
 	}
 	for _, i := range e.Interrupt {
@@ -227,7 +237,7 @@ func (n *node) step() (busy bool) {
 			n.loop.Rewrite(o.Chain)
 		}
 	}
-	return ended || len(e.Publish)+len(e.Start)+len(e.Cancel)+len(e.Interrupt)+len(e.Confirm)+len(e.Update) > 0
+	return ended || len(e.Release)+len(e.Publish)+len(e.Start)+len(e.Cancel)+len(e.Interrupt)+len(e.Confirm)+len(e.Update) > 0
 }
 
 func (n *node) keepContact() {
@@ -262,7 +272,7 @@ func (n *node) start(s Start) {
 	j := n.loaded[s.Job]
 	r := &testRun{
 		Record: Record{Firing: s.Firing, RequestedAt: s.RequestedAt, Attempt: s.Attempt, Started: n.now, Manual: s.Kind == Manual, Node: n.name, Request: s.Request},
-		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded,
+		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded, cancelTakes: j.cancelTakes,
 	}
 	r.ID = "run of " + formatTime(n.now) + " on " + n.name
 	if j.fails > 0 {
@@ -288,7 +298,7 @@ func (n *node) endRuns() (ended bool) {
 			n.loop.PreventRetry(r.run)
 		}
 		r.RetryFollows = n.loop.NextAttempt(r.run, r.result, n.now) != 0
-		r.SeenToEnd = r.AloneSince == 0 && !n.loaded[r.run.Job].escapes()
+		r.SeenToEnd = r.AloneSince == 0 && r.result != Cancelled && !n.loaded[r.run.Job].escapes()
 		if e, ok := n.journal[r.run]; ok {
 			e.Result, e.EndedAt = r.result, n.now
 			n.journal[r.run] = e

@@ -39,6 +39,7 @@ type testJob struct {
 	preferLeader bool
 	splay        Time
 	takes        Time
+	cancelTakes  Time
 	fails        int  // so many of its first runs
 	failsForGood bool // its failures are not retried, as with a final exit code
 	unkillable   bool // its node cannot tell whether all its processes have ended
@@ -50,11 +51,12 @@ func (j *testJob) escapes() bool { return j == nil || j.unkillable }
 // testRun is a process and its record.
 type testRun struct {
 	Record
-	run    Run
-	node   *node
-	endsAt Time // an uptime
-	result Result
-	copied *Record // what the other nodes have of it in JobFacts.Kept
+	run         Run
+	node        *node
+	endsAt      Time // an uptime
+	result      Result
+	cancelTakes Time
+	copied      *Record // what the other nodes have of it in JobFacts.Kept
 }
 
 func newWorld(t *testing.T) *world {

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -28,13 +29,13 @@ func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 
 // factsOfRemovedJob includes the records as Kept, because the steps of open rounds may still take values from the job.
 func (r *roles) factsOfRemovedJob(l core.Lane, job string) core.JobFacts {
-	facts := core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job]}
+	facts := core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job], Releases: r.releases(job)}
 	r.history.VisitRuns(job, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
 	return facts
 }
 
 func (r *roles) factsOf(e *trackedJob) core.JobFacts {
-	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.name]}
+	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.name], Releases: r.releases(e.name)}
 	for _, active := range e.activeRuns {
 		facts.RunsHere = facts.RunsHere || active.request == nil
 	}
@@ -56,6 +57,17 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		facts.Kept = append(facts.Kept, recordOf(k.Run))
 	}
 	return facts
+}
+
+// releases returns the claims to a job's runs that any node has given up.
+func (r *roles) releases(job string) (releases []core.Release) {
+	for _, note := range r.history.Annotations(history.ReleaseKind, job) {
+		var release core.Release
+		if json.Unmarshal(note.Data, &release) == nil {
+			releases = append(releases, release)
+		}
+	}
+	return releases
 }
 
 func recordOf(run *history.Run) core.Record {
@@ -124,6 +136,10 @@ func (r *roles) runsUnseenOn(job string, l core.Lane) string {
 func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if slices.ContainsFunc(news, func(n history.Entry) bool { return n.Annotation != nil && n.Annotation.Kind == history.ReleaseKind }) {
+		d.loop.ClusterChanged() // A released slot concerns other jobs too.
+		d.wakeLoop()
+	}
 	sources := make(map[*trackedJob][]*history.Run)
 	for _, n := range news {
 		if n.Run == nil {

@@ -114,6 +114,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 func (d *Dispatcher) carryOut() time.Duration {
 	for {
 		e := d.loop.Ready(d.clock.reading())
+		d.outcomes.release(e.Release)
 		for _, o := range e.Publish {
 			d.outcomes.publish(o)
 			d.plan.sweep(o.Chain)

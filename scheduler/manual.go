@@ -55,7 +55,7 @@ func Requester(ctx context.Context) string {
 // NotStartedError gives the reason why a manual start failed.
 type NotStartedError struct {
 	Reason string
-	// Code is CodeRunning if concurrencyPolicy Forbid prevents the start, and election.CodeExcluded if this
+	// Code is CodeRunning if the concurrency policy prevents the start, and election.CodeExcluded if this
 	// node may not run the job. It is CodeUnsettled if the request was not confirmed but may have been stored.
 	// In all other cases it is empty.
 	Code string

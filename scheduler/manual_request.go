@@ -196,6 +196,8 @@ func (s *manualStarts) answer(a core.Answer) {
 		active.refusal = unreceivedError(active.job, active.parameters)
 	case core.StillRunning:
 		active.refusal = s.forbidden(active.tracked)
+	case core.CurrentFirst:
+		active.refusal = &NotStartedError{Reason: "the job is running or due, and a past firing does not displace a current one", Code: CodeRunning}
 	case core.Unconfirmed:
 		active.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.outageReason(), Code: CodeUnsettled}
 	default:

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -65,6 +66,16 @@ func (s *recorder) publish(o core.Outcome) {
 	}
 	_, newest := s.history.ReplicaID()
 	s.postpone(published{Outcome: o, since: time.Now(), record: newest})
+}
+
+// release adds the claims that this node has given up to the history, from which the other nodes learn of them.
+func (s *recorder) release(releases []core.Release) {
+	for _, r := range releases {
+		s.log.Info("giving up a claim, because the cluster's store does not answer", "job", r.Job, "firing", timeOf(r.Firing), "attempt", r.Attempt)
+		data, _ := json.Marshal(r) // cannot fail for numbers and text
+		note := history.Annotation{Kind: history.ReleaseKind, Job: r.Job, Node: s.node(), At: s.now(), Data: data}
+		s.logHistoryError(&jobspec.Job{Name: r.Job}, s.history.AddAnnotation(note))
+	}
 }
 
 // miss records and reports missed firings that will not appear as missed in any state's outbox.

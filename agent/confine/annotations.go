@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
@@ -59,6 +60,11 @@ func (s *sender) ownAnnotation(n *history.Annotation) bool {
 func (s *sender) aboutOwnFirings(n *history.Annotation, skip *scheduler.Skip) bool {
 	skip.Code = s.code(skip.Code)
 	return s.mayRecord(n.Job, n.HostJob)
+}
+
+// aboutOwnClaim allows what the worker could also write to the job's state.
+func (s *sender) aboutOwnClaim(n *history.Annotation, release *core.Release) bool {
+	return !n.HostJob && release.Job == n.Job && s.hasState(n.Job)
 }
 
 func (s *sender) aboutOwnRun(n *history.Annotation, _ *history.Tombstone) bool {

@@ -263,6 +263,7 @@ var (
 // annotationKinds has the rule for each kind of annotation. nil leaves the annotation out.
 var annotationKinds = map[string]*annotationRule{
 	history.SkipKind:       allowAnnotationIf((*sender).aboutOwnFirings),
+	history.ReleaseKind:    allowAnnotationIf((*sender).aboutOwnClaim),
 	history.TombstoneKind:  allowAnnotationIf((*sender).aboutOwnRun),
 	history.HostJobKind:    allowAnnotationIf((*sender).aboutOwnJob),
 	history.NodePauseKind:  allowAnnotationIf((*sender).aboutOwnPause),

@@ -31,6 +31,9 @@ const (
 // SkipKind is the Annotation.Kind of firings that were skipped on purpose. Package outcome defines the data.
 const SkipKind = "skip"
 
+// ReleaseKind is the Annotation.Kind of a core.Release.
+const ReleaseKind = "release"
+
 // AnnotationsPerJob is how many recent annotations of one kind are kept for a job.
 const AnnotationsPerJob = 50
 

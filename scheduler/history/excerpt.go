@@ -55,7 +55,8 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 		for _, k := range arrivedFrom(position, own.missed.of(job), others.missed.of(job)) {
 			add(job, k.replicaID, Entry{Number: k.number, Missed: &k.value})
 		}
-		for _, k := range arrivedFrom(position, r.annotations.of(TombstoneKind, job), r.annotations.of(SkipKind, job)) {
+		notes := r.annotations
+		for _, k := range arrivedFrom(position, notes.of(TombstoneKind, job), notes.of(SkipKind, job), notes.of(ReleaseKind, job)) {
 			add(job, k.replicaID, Entry{Number: k.number, Annotation: &k.value})
 		}
 	}

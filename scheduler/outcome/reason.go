@@ -23,7 +23,10 @@ const (
 	OutOfReachText = "; a node that is out of reach may have run it"
 )
 
-const jumpedText = "the clock was set forward over it"
+const (
+	jumpedText   = "the clock was set forward over it"
+	releasedText = "the node that was about to start it lost contact with the majority"
+)
 
 // OwedLimit is the maximum number of firings in a job's backlog. Older firings are recorded as missed.
 const OwedLimit = 1000
@@ -82,6 +85,8 @@ func (in *Input) whyMissed(cause core.Cause) election.Decision {
 		return in.Job.Nodes.Unavailable()
 	case core.JobMissing:
 		return explained(CodeRemoved, "the holder of the lease had other jobs, in which this one was missing, disabled or in another chain")
+	case core.Released:
+		return explained(election.CodeNoQuorum, releasedText)
 	case core.Overflow:
 		return explained(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
 	case core.ClockJump:
@@ -212,6 +217,8 @@ func (in *Input) whyRetryWasAbandoned() string {
 		return "a newer firing of the job started"
 	case in.Cause == core.CancelledByUser:
 		return "a user cancelled it"
+	case in.Cause == core.Released:
+		return releasedText
 	case in.Agent.Stopping:
 		return "the agent is stopping"
 	case !in.Job.isConfigured():

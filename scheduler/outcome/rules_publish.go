@@ -118,6 +118,8 @@ func codeOfAbandonedRetry(cause core.Cause) string {
 	switch cause {
 	case core.Superseded:
 		return CodeCovered
+	case core.Released:
+		return election.CodeNoQuorum
 	case core.CancelledByUser:
 		return CodeManual
 	default:

@@ -18,6 +18,7 @@ type checker struct {
 	ran           map[core.Run]*process
 	once          map[core.Run]bool // the firings that were started by their schedule, or by a backfill without Again
 	replacers     map[core.Run]bool // those for which a run was cancelled
+	heldUp        map[core.Run]bool // those that have waited for a backfill
 	requests      map[uint64]*request
 	decisions     map[Time]int // accepted for the approval of a firing
 
@@ -77,7 +78,7 @@ func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		firstWrite: map[string]Time{}, preferredRuns: map[core.Run][]*process{},
-		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
+		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{}, heldUp: map[core.Run]bool{},
 		paused: map[string][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
@@ -147,6 +148,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	old, _ := core.Decode(key, before)
 	s, _ := core.Decode(key, next)
 	w.check(s.IsPlausible(key), "voters would refuse this state from a confined worker", key)
+	w.checkBackfills(key, &old, &s)
 	if w.newest[key] = s; old.Progress.IsNew() {
 		w.cold[key] = max(w.cold[key], s.Progress.Since)
 	}
@@ -231,7 +233,7 @@ func (w *world) started(p *process) {
 		q != nil, "early", run)
 	if q == nil && run.Attempt == 1 {
 		mayWait := func(j *core.Job) bool { return queues(j) || j.Concurrency == core.Replace }
-		w.check(j.step() || j.ever(mayWait) || n.now() <= run.Firing+deadline, "after the deadline", run)
+		w.check(j.step() || j.ever(mayWait) || n.now() <= run.Firing+deadline || w.heldUp[run], "after the deadline", run)
 		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
 			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing+w.splay && run.Firing+w.splay <= min(x.Last, w.pauseEnd(j.Name, x.First))
 		}), "ran in a pause", run)

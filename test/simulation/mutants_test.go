@@ -76,6 +76,8 @@ var mutants = []mutant{
 	{"aloneAfter", "return c.Loaded", "store, restarts during the wait"},
 	{"fenceExemption", "return 0", "gossip, disks lost during the wait"},
 	{"acceptRecordedEnd", "return", halfConnectedScenario.name},
+	{"acceptRelease", "return", halfConnectedScenario.name},
+	{"isHeldUpByPastFiring", "return false", mixed},
 	{"isOf", "return true", halfConnectedScenario.name},
 	{"waitsForOtherNodes", "return false", "quiet, pool, drains"},
 	{"retryQueue", "return p.in.Alternates[w.Job].Nodes, nil", "store, pool, a node stays cut off"},

@@ -47,6 +47,8 @@ type disk struct {
 	cells           map[string]register.Cell
 	delayed         map[string]Time // by key; nil unless there is an outage
 
+	releases []core.Release // of all nodes, as far as they have arrived
+
 	history   *history.DB // nil in a scenario without records
 	replicaID string      // of that history
 }
@@ -261,6 +263,7 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 	for _, answer := range e.Answers {
 		a.answered(answer)
 	}
+	a.disk.releases = append(a.disk.releases, e.Release...)
 	if len(e.Publish) > 0 && a.survives() {
 		a.publish(a.node, e.Publish)
 		a.recordOutcomes(e.Publish)

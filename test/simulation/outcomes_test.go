@@ -82,6 +82,8 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 	case o.Cause == core.Late, o.Cause == core.NoNode, o.Cause == core.Down:
 		w.check(w.time+2*skew > run.Firing+deadline || w.store == local && o.Cause == core.Down, "missed before the deadline", o)
 		w.check(j.ever(func(j *core.Job) bool { return j.OnMissed == core.Skip || j.MissedWithin > 0 }), "missed although it catches up", o)
+	case o.Cause == core.Released:
+		w.check(p == nil, "released although it ran", o)
 	case o.Cause == core.Paused:
 		w.check(within(w.paused[run.Job], run.Firing+w.splay-skew, run.Firing+w.splay) || w.ahead, "paused without a pause", o)
 	case j.edited == nil:

@@ -31,6 +31,7 @@ func (w *world) addRecord(p *process) {
 // pullRecords copies the records of another node.
 func (a *agent) pullRecords(from *node) {
 	a.replicateFrom(from)
+	a.pullReleases(from)
 	for job, recent := range a.recent {
 		for _, p := range recent {
 			own, other := &p.arrived[a.index], p.arrived[from.index]
@@ -47,6 +48,18 @@ func (a *agent) pullRecords(from *node) {
 			if *own != before && (a.jobs[job].preferLeader || a.jobs[job].IsSource) {
 				a.touchStatesOf(job)
 			}
+		}
+	}
+}
+
+func (a *agent) pullReleases(from *node) {
+	if from.disk == nil {
+		return
+	}
+	for _, r := range from.disk.releases {
+		if !slices.Contains(a.disk.releases, r) {
+			a.disk.releases = append(a.disk.releases, r)
+			a.loop.ClusterChanged()
 		}
 	}
 }
@@ -69,6 +82,11 @@ func (n *node) loseRecords() {
 func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
 	for _, p := range a.pauses[job] {
 		facts.Pauses = append(facts.Pauses, p.Span)
+	}
+	for _, r := range a.disk.releases {
+		if r.Job == job {
+			facts.Releases = append(facts.Releases, r)
+		}
 	}
 	for _, p := range a.recent[job] {
 		r, arrived := p.record, p.arrived[a.index]

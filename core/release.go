@@ -1,0 +1,125 @@
+package core
+
+import (
+	"maps"
+	"slices"
+)
+
+// A node that loses the majority during a write may leave a grant or a ticket in the store without learning of it. If
+// some other node still hears that node, it never counts as absent, and its job would count as running for as long as
+// the fault lasts. The node therefore gives up such claims in the history, which spreads through any voter, and the
+// other nodes remove them from the states. recorded_end.go does the same with the record of a run.
+
+// Release is a node's statement that it has given up its claims to a run. Its JSON field names are stored.
+type Release struct {
+	Run
+	Holder Holder
+	// Result is set if the run is over, but has left no record that proves its end. The Release then covers all claims.
+	Result Result `json:",omitempty"`
+	// Otherwise the holder has not used, and will never use, its grants up to this token and its tickets up to this
+	// Ticket.Due. It may still claim the run again, with higher values.
+	Token uint64 `json:",omitempty"`
+	Due   Time   `json:",omitempty"`
+}
+
+// releaseAfter is how long a node tries to store the fate of a claim before it releases the claim. It exceeds
+// grantLimit, so a write that is still on its way can no longer start a released grant.
+const releaseAfter = grantLimit + 2000
+
+// releaseOf combines the releases of a run by a holder.
+func (f JobFacts) releaseOf(run Run, h Holder) (all Release) {
+	for _, r := range f.Releases {
+		if r.Run == run && r.Holder == h {
+			all.Result, all.Token, all.Due = max(all.Result, r.Result), max(all.Token, r.Token), max(all.Due, r.Due)
+		}
+	}
+	return all
+}
+
+// voids reports whether the ticket no longer counts. The ticket of a running process has no Due.
+func (r Release) voids(t Ticket) bool { return r.Result != 0 || t.Due != 0 && t.Due <= r.Due }
+
+// acceptRelease implements "a firing is missed if its node has lost the majority before it could use the grant". The
+// work is not granted again, so that the history cannot cause a second start.
+func (p *planner) acceptRelease(r *Round, w *Work) {
+	switch release := p.in.Facts[w.Job].releaseOf(p.chain.run(r, w), w.Holder); {
+	case release.Result != 0:
+		w.Finish(release.Result, p.in.Now)
+	case release.Token == 0 || w.Token > release.Token:
+	case w.Kind == Manual: // The caller was told that the start is not confirmed.
+		w.returnGrant()
+		w.end(Cancelled, Resolved)
+	case w.isRetry():
+		w.returnGrant()
+		w.end(Cancelled, Released)
+	default:
+		w.returnGrant()
+		w.end(Missed, Released)
+	}
+}
+
+// proposedGrant is the newest grant of a run that this node has tried to write.
+type proposedGrant struct {
+	token uint64
+	at    Time // an uptime
+}
+
+// mayBeReleased is false for an @reboot job, which has no firing that could be recorded as missed.
+func (s Start) mayBeReleased() bool { return s.Firing != 0 || s.Kind == Manual || s.Attempt > 1 }
+
+// releaseGrants releases the grants of a chain whose fate this node has been unable to store.
+func (l *Loop) releaseGrants(t *trackedChain) {
+	if t.backoff == 0 || LaneOf(t.key) != Shared {
+		return
+	}
+	for _, run := range slices.SortedFunc(maps.Keys(t.proposedGrants), compareRuns) {
+		if g := t.proposedGrants[run]; l.clock.Uptime-g.at >= releaseAfter {
+			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Token: g.token})
+			delete(t.proposedGrants, run)
+		}
+	}
+	for _, run := range t.endedRuns() {
+		e := t.journal[run]
+		hasRecord := e.Result == Succeeded || e.Result == Failed || e.Result == Lost
+		if !hasRecord && !e.released && l.clock.Wall-e.EndedAt >= releaseAfter {
+			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Result: e.Result})
+			e.released = true
+		}
+	}
+}
+
+// rememberTickets notes the waiting tickets of this node that the newest plan of the shared limits contains.
+func (l *Loop) rememberTickets() {
+	for _, t := range l.slots.next {
+		if t.Holder == l.agent.Holder && t.Due != 0 {
+			put(&l.slots.proposed, t.Run, max(t.Due, l.slots.proposed[t.Run]))
+		}
+	}
+}
+
+// releaseTickets releases the tickets without a process if this node keeps failing to write the shared limits.
+func (l *Loop) releaseTickets() {
+	s := &l.slots
+	if s.backoff == 0 || s.updating || l.clock.Uptime-s.failingSince < releaseAfter {
+		return
+	}
+	for _, run := range slices.SortedFunc(maps.Keys(s.proposed), compareRuns) {
+		if s.running[run] == nil {
+			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Due: s.proposed[run]})
+			delete(s.held, run)
+		}
+	}
+	s.proposed = nil
+}
+
+// renewReleased moves this node's waiting tickets past their releases, so that the other nodes keep them.
+func (l *Loop) renewReleased(tickets []Ticket) []Ticket {
+	for i, t := range tickets {
+		if t.Due != 0 {
+			tickets[i].Due = max(t.Due, l.factsOf(t).releaseOf(t.Run, t.Holder).Due+1)
+		}
+	}
+	return tickets
+}
+
+func (l *Loop) factsOf(t Ticket) JobFacts { return l.cluster.Facts(LaneOf(t.Chain), t.Job) }

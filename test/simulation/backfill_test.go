@@ -1,0 +1,58 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// These checks make sure that a backfill never displaces a current firing.
+
+func (w *world) isBackfill(request uint64) bool {
+	q := w.requests[request]
+	return q != nil && q.Action == core.Backfill
+}
+
+// checkBackfills sees each proposed state. It notes the firings that wait for a backfill, which may start after their deadline.
+func (w *world) checkBackfills(key string, old, s *core.State) {
+	for _, r := range s.Rounds {
+		for _, x := range r.Work {
+			if x.Phase != core.Granted || !w.isBackfill(x.Request) {
+				continue
+			}
+			waiting := waitingFirings(s, x.Job)
+			for _, firing := range waiting {
+				w.heldUp[core.Run{Chain: key, Job: x.Job, Firing: firing, Attempt: 1}] = true
+			}
+			if c := w.chainOf[x.Job]; c.periods[0] != c.periods[1] || !w.quiet || w.rolling {
+				continue // The firing of the backfill may have left the timetable, or its node may be absent.
+			}
+			isNewSkip := func(o core.Outcome) bool {
+				return o.Job == x.Job && o.Cause == core.Running && !slices.Contains(old.Outbox, o)
+			}
+			wasRunning := old.Rounds.At(r.Firing).Of(x.Job) != nil && old.Rounds.At(r.Firing).Of(x.Job).Phase == core.Granted
+			w.check(!wasRunning || len(waiting) > 0 || !slices.ContainsFunc(s.Outbox, isNewSkip), "skipped for a backfill", x)
+			w.check(x.Cause != core.Superseded || w.wasStartedByHand(x.Job, x.RequestedAt), "a firing has replaced a backfill", x)
+		}
+	}
+}
+
+func waitingFirings(s *core.State, job string) (firings []Time) {
+	for _, r := range s.Rounds {
+		if x := r.Of(job); x != nil && x.Request == 0 && x.IsWaitingFirstAttempt() {
+			firings = append(firings, r.Firing)
+		}
+	}
+	return firings
+}
+
+// wasStartedByHand reports whether a person may have started a job for the present, which replaces any run.
+func (w *world) wasStartedByHand(job string, since Time) bool {
+	for _, q := range w.requests {
+		isRecent := q.reply == 0 || q.At >= since-core.RequestLimit
+		if q.Job == job && isRecent && (q.Action == core.StartJob || q.Action == core.StartRound) {
+			return true
+		}
+	}
+	return false
+}
