@@ -35,7 +35,7 @@ UNRACED_PKGS := ./core/... ./election ./test/simulation
 # The loader starts no goroutine either. Its tests of huge files take minutes, and the detector falsifies their allocations.
 UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
-UNRACED_PKGS += ./test/agentsim
+UNRACED_PKGS += ./test/agentsim ./test/releases
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
 UNRACED_PKGS += ./test/backends ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
 	./test/nettest ./test/smoke ./test/uitest ./test/lib/browser ./test/lib/netcluster ./test/lib/realstore ./test/lib/testcluster

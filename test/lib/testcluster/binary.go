@@ -70,6 +70,9 @@ func clientBinary(tb testing.TB) string {
 // DemoBinary returns the path of the program behind "make demo".
 func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 
+// Releases returns the versions of all releases.
+func Releases() []string { return slices.Sorted(maps.Keys(releases)) }
+
 // ReleaseBinary returns the path of the agent of a release, such as "0.9.0". It is built from the repository's history.
 func ReleaseBinary(tb testing.TB, version string) string {
 	tb.Helper()
