@@ -55,10 +55,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Removed:      func(node string) bool { return scheduler.GivenUp(c.view(), node) },
 		GivenUpAfter: func(run *history.Run) time.Duration { return c.dispatcher.GivenUpAfter(run) },
 		Seen: func() *history.Seen {
-			return &history.Seen{
-				Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince(),
-				Until: time.Now(), Current: true, Legacy: records.LocalKV.Legacy(),
-			}
+			return &history.Seen{Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince()}
 		},
 		Paused: func(news []history.ClusterPause) {
 			c.dispatcher.PausesChanged()

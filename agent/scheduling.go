@@ -6,7 +6,6 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -47,7 +46,6 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		ClockSet: watchClock(b, down),
 		Synced:   func() bool { return c.replicator().Synced() },
 		Shared:   func(peers int) uint64 { return c.replicator().Shared(peers) },
-		Legacy:   func() *history.Legacy { return c.replicator().Legacy() },
 		Late:     func(job string) []string { return c.alarms().Late(job) },
 		Durable:  b.durable(),
 		Events:   c.observe,

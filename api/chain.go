@@ -41,6 +41,8 @@ type Step struct {
 	StartedAt Instant `json:"started_at,omitzero"`
 	// Approval is set if the job waits for a decision instead of running a command.
 	Approval bool `json:"approval,omitempty"`
+	// NeedsApproval is set if only that decision is missing in this round.
+	NeedsApproval bool `json:"needs_approval,omitempty"`
 	// Awaiting is the same as Job.Awaiting, so it also lists other rounds.
 	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters is as in Job, for the definition that applies to this round.

@@ -211,6 +211,8 @@ type Missed struct {
 	At     Instant `json:"at"`     // when it was given up
 	Code   string  `json:"code"`   // short cause for programs, such as no-quorum
 	Reason string  `json:"reason"` // in words
+	// MayHaveRun is set if an unreachable node or a different chain may have run the firing. The code "fenced" implies the same.
+	MayHaveRun bool `json:"may_have_run,omitempty"`
 	// First and Count are set if the record stands for several firings, of which Firing is the newest.
 	First Instant `json:"first,omitzero"`
 	Count int64   `json:"count,omitempty"`

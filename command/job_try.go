@@ -161,7 +161,7 @@ func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview
 	took := secondsText(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
 	outcome, repeats := record.Outcome, labelledLines("Would retry", retriesText(finished.Job, record))
 	sends := cmp.Or(strings.Join(each(reports, previewText), "\n"), "no report")
-	if record.Ending() == history.NotReady {
+	if record.Code == history.NotReady {
 		outcome, repeats = history.NotYet, labelledLines("Would poll", pollText(finished.Job.Poll))
 		sends = textIf(len(reports) > 0, "nothing now; after the last poll:\n") + sends
 	}

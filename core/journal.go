@@ -73,10 +73,9 @@ func (p *planner) returnGrant(r *Round, w *Work) {
 
 // AdoptGrants makes h the holder of all grants in a state of the local lane, and reports whether that has changed the state.
 // Such a state is stored together with its journal, so a different holder is this node under an earlier name.
-// The grants of the holder except are left alone.
-func (s *State) AdoptGrants(h, except Holder) (changed bool) {
+func (s *State) AdoptGrants(h Holder) (changed bool) {
 	adopt := func(holder *Holder) {
-		if *holder != 0 && *holder != h && *holder != except {
+		if *holder != 0 && *holder != h {
 			*holder = h
 			changed = true
 		}

@@ -40,7 +40,7 @@ type Buckets struct {
 	loaded      bool            // the buckets were read
 	lost        core.Time       // when this process last found that the store had lost writes
 	changed     map[string]bool // the keys that other processes have written since Changes returned
-	legacy      legacyClaims
+	found       foundFloor
 	streak      int       // writes without a break
 	breakEndsAt time.Time // when the break after the last write is over
 	slow        bool      // the last transaction took longer than slowCommit
@@ -144,11 +144,11 @@ func (b *Buckets) writeAll(ctx context.Context, u *bucketUpdate) error {
 // outdated. fresh says that the copy was read just now.
 func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done int, err error) {
 	b.pauseAfterStreak(ctx)
-	if err := b.readLegacyClaims(ctx, u.hold); err != nil {
+	if err := b.readFloor(ctx, u.hold); err != nil {
 		return 0, err
 	}
 
-	fence := max(b.head.fence, b.lost, b.legacy.newest)
+	fence := max(b.head.fence, b.lost, b.found.fence)
 	batch, done := b.nextBatch(u, fence)
 	if len(batch) == 0 {
 		// There is no transaction to validate the copy, so the results count only if the copy was just read.
@@ -161,6 +161,9 @@ func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done 
 	committed, err := b.commit(ctx, u.hold, batch, fence)
 	if !committed {
 		return 0, err
+	}
+	if u.hold != nil {
+		b.deleteClaims(ctx, u.hold)
 	}
 	return done, nil
 }
@@ -220,7 +223,7 @@ func (b *Buckets) commit(ctx context.Context, hold *Hold, batch []entry, fence c
 		recent: append([]byte{index}, stillRecent...),
 	}
 	if hold != nil {
-		writes = append(writes, b.raiseLegacyFloor(&next))
+		writes = append(writes, b.raiseFloor(&next))
 	}
 	writes = append(writes, KeyWrite{Key: b.headKey(), Value: next.encode(), If: &b.revision})
 

@@ -12,7 +12,7 @@ type head struct {
 	number uint64    // the sequence number of the newest write
 	sum    uint32    // table.sum
 	fence  core.Time // see store.Read
-	floor  core.Time // see raiseLegacyFloor
+	floor  core.Time // see raiseFloor
 	recent []byte    // the indexes of the most recently written buckets, newest first
 }
 

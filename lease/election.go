@@ -105,17 +105,12 @@ func (m *Manager) maintain(ctx context.Context) {
 	m.maintainedAt = now
 	m.stale = true        // Force a read: a holder does not poll, and must learn if the store is full.
 	m.restartStateWatch() // a watch on a store that was restored may stay silent
-	hold := m.hold
-	if hold == nil {
+	if m.hold == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.Renew) // the next renewal waits for this
 	defer cancel()
 	m.dropBeats(ctx)
-	err := m.call(ctx, "tidy", func(ctx context.Context) error { return m.store.Tidy(ctx, *hold, m.cfg.Now()) })
-	if err != nil {
-		m.log.Debug("failed to delete old claims", "error", err)
-	}
 }
 
 // untilDue returns the pause until something is due.

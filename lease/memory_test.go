@@ -437,7 +437,7 @@ func (m *memory) openAs(n int, who Identity) *memoryStore {
 	arrives := func(context.Context) bool { return true }
 	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who, toStore: arrives, fromStore: arrives}
 	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(),
-		LegacyKeys: LegacyKeys{Claims: "claims/", Running: "running/", Floor: "floor"}}
+		OldClaims: "claims/", OldRunning: "running/", Floor: "floor"}
 	s.buckets = buckets{NewBuckets(s.Records, "state/")}
 	return s
 }

@@ -46,7 +46,9 @@ type Records struct {
 	Log      hclog.Logger
 
 	Reboot string // the key of the RanRecord
-	LegacyKeys
+	Floor  string // the key of the floor
+	// OldClaims and OldRunning are the prefixes of the claims and running jobs of versions before 0.3.
+	OldClaims, OldRunning string
 
 	holdID atomic.Value // Record.HoldID of the newest Read
 }

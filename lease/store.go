@@ -92,10 +92,6 @@ type Store interface {
 	// PageLimit returns how many bytes a page may have.
 	PageLimit() int
 
-	// Tidy removes data that no node needs any more, once that is safe. The holder calls it about once a minute,
-	// never concurrently. now is wall time.
-	Tidy(ctx context.Context, hold Hold, now time.Time) error
-
 	// Reload loads credentials and certificates whose files changed. On error, the current ones stay in use.
 	// It is called about once a minute and does nothing if no file changed.
 	Reload() error

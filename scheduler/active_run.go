@@ -214,7 +214,7 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	}
 	cause := cancelError{Text: "cancelled via " + via, Code: history.Requested}
 	for _, active := range activeRuns {
-		if active.cancelled().Ending() == history.Replaced {
+		if active.cancelled().Code == history.Replaced {
 			d.runs.cancelSuccessor(active, cause)
 		}
 		if active.job.Retry.Interrupted {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
-	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -71,9 +70,6 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 		return at, ErrNoApproval
 	}
 	open := cs.plan.openRounds(e.chain)
-	if held := cs.upgrade.heldRounds(open, a.Job); held.Has(millis(a.At)) || (a.At.IsZero() && len(held) > 0) {
-		return at, fmt.Errorf("%w on this node: %s", ErrNotWaiting, display.LegacyText)
-	}
 
 	a.At = cmp.Or(a.At.UTC(), cs.oldestToDecide(open, e))
 	q, record := cs.requestFor(&a, open)
@@ -170,7 +166,7 @@ func (cs Chains) stateLacksApproval(a *Approval) bool {
 	}
 	open := cs.plan.openRounds(e.chain)
 	at := cmp.Or(a.At.UTC(), timeOf(open.Rounds.OldestWaiting(a.Job)))
-	if at.IsZero() || cs.inspector.showRounds(open).Step(a.Job, at).Reason != display.ApprovalText {
+	if at.IsZero() || !cs.inspector.showRounds(open).Step(a.Job, at).AwaitsApproval {
 		return false
 	}
 	return !slices.ContainsFunc(cs.inspector.awaiting(open, e), func(w Awaited) bool { return w.At.Equal(at) })

@@ -37,7 +37,6 @@ type Chains struct {
 	inspector *inspector
 	requests  *requests
 	manual    *manualStarts
-	upgrade   *upgrade
 
 	sees func(job string) bool // see VisibleTo; nil sees all jobs
 }

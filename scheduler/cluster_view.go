@@ -53,7 +53,7 @@ const (
 
 // Presence implements core.Cluster.
 func (r *clusterView) Presence(h core.Holder) core.Presence {
-	if h == legacyHolder || r.heard[h] != "" {
+	if r.heard[h] != "" {
 		return core.Alive
 	}
 	if r.view.Omits(r.nodeOf(h)) { // The voters will say so if the node does not answer.
@@ -111,7 +111,7 @@ func (d *Dispatcher) Reaches(node string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	v := d.roles.view
-	holdsLease := v != nil && v.Lease() != nil && v.Lease().Holder == node // old versions write no heartbeats
+	holdsLease := v != nil && v.Lease() != nil && v.Lease().Holder == node
 	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || holdsLease
 }
 

@@ -43,11 +43,9 @@ type DispatcherConfig struct {
 	Archived func(ctx context.Context, jobs []string, firing time.Time) ([]history.Record, error)
 	// TempDir is the directory for very long lines of output, and for values that jobs write; "" means the system's.
 	TempDir string
-	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the
-	// most recent scheduling progress that a version before 0.3 saved on any node. Neither may block, and both
-	// may be nil without a cluster.
+	// Synced reports whether this node has the records and pauses of all reachable nodes. It must not block,
+	// and may be nil without a cluster.
 	Synced func() bool
-	Legacy func() *history.Legacy
 	// Shared returns the sequence number of the newest local record that has been replicated to the given
 	// number of peers, or to the lease store; see history.DB.ReplicaID. It must not block. If it is nil, all
 	// records count as replicated.
@@ -122,7 +120,6 @@ type Dispatcher struct {
 	// Each part depends only on parts listed above it; see buildParts.
 	plan      *jobTable
 	roles     *roles
-	upgrade   *upgrade
 	inspector *inspector
 	outcomes  *recorder
 	ticker    *ticker
@@ -162,9 +159,6 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	}
 	if cfg.Shared == nil {
 		cfg.Shared = func(int) uint64 { return math.MaxUint64 }
-	}
-	if cfg.Legacy == nil {
-		cfg.Legacy = cfg.History.LocalKV.Legacy
 	}
 	if cfg.Lacks == nil {
 		cfg.Lacks = func(string) bool { return false }

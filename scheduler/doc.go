@@ -12,7 +12,6 @@
 //	clusterView   tracks whether the other nodes and the store are reachable    cluster_view.go
 //	jobTable      holds the configured jobs, grouped into chains                plan*.go, chain.go
 //	roles         gives the loop this node's roles and facts from the history   roles*.go, facts.go
-//	upgrade       imports the pending work of versions before 0.3               legacy.go
 //	inspector     collects the status of jobs and rounds for package display    inspector.go, status.go
 //	recorder      adds the records that package outcome builds to the history   recorder*.go
 //	ticker        records why this node does not start a firing that is due     tick.go
@@ -39,9 +38,9 @@
 //   - Whether a job in a finished round is known not to have run (evidence.go).
 //   - That cancelling a run also cancels the firing that waits to replace it (active_run.go).
 //   - Which firings are recorded as missed although no state tracks them. This happens if no node matches an
-//     EveryNode job, or if this node leaves its cluster backend (tick.go, backend_change.go).
-//   - What the state of a chain initially contains after a change of the backend or an upgrade (backend_change.go,
-//     legacy.go).
+//     EveryNode job, if this node leaves its cluster backend, or if version 0.2 has left them (tick.go,
+//     backend_change.go, migrate.go).
+//   - What the state of a chain initially contains after a change of the backend (backend_change.go).
 //   - When a run counts as ended if it is on a confined worker (a node that the cluster does not trust) that has lost
 //     access to the job's state, and so cannot store the result (shut_out.go).
 //   - Which node runs an @reboot job (reboot.go).

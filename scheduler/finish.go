@@ -82,7 +82,7 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		}
 		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
 	}
-	reason := failReason(active.job.FailsWhen, active.job.WithoutKeptOutput(result))
+	rule, reason := failReason(active.job.FailsWhen, active.job.WithoutKeptOutput(result))
 	record := new(active.record)
 	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
 	record.OutputFile = ""
@@ -119,10 +119,10 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		record.Outcome, record.Code = history.Failure, history.NotReady
 		record.FailReason = notReadyText(record.Attempt, result.ExitCode)
 	case reason != "" && result.OutOfMemory:
-		record.Outcome, record.FailReason = history.Failure, reason+history.OutOfMemorySuffix
-		record.OutOfMemory = true
+		record.Outcome, record.FailReason = history.Failure, reason+" (out of memory)"
+		record.Failure, record.OutOfMemory = ruleFailure(active.job, rule, result), true
 	case reason != "":
-		record.Outcome, record.FailReason = history.Failure, reason
+		record.Outcome, record.FailReason, record.Failure = history.Failure, reason, ruleFailure(active.job, rule, result)
 	case result.ExitCode == run.ExitUnknown:
 		// The run may have succeeded, so it is retried only in a chain.
 		record.Outcome, record.FailReason = history.Lost, history.ExitUnknownText
@@ -149,14 +149,13 @@ func (active *activeRun) sawEnd(result run.Result) bool {
 // notStartedNote precedes the reason why a command was not started.
 const notStartedNote = "not started: "
 
-// causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit. history.Run.Cause
-// recognises these texts.
+// causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit.
 func causeOf(job *jobspec.Job, result run.Result) string {
 	switch {
 	case result.StartError != "":
 		return notStartedNote + result.StartError
 	case result.TimedOut:
-		return history.TimeoutNote + job.ExecutionTimeout.String()
+		return "ended by its executionTimeout of " + job.ExecutionTimeout.String()
 	case result.BelowMemoryLimit:
 		return "out of memory: the kernel killed a process (the machine, container or service ran out of memory)"
 	case result.OutOfMemory:
@@ -167,32 +166,44 @@ func causeOf(job *jobspec.Job, result run.Result) string {
 	return ""
 }
 
+// ruleFailure returns history.Run.Failure for a run whose first note is the result of causeOf. rule may be "".
+func ruleFailure(job *jobspec.Job, rule history.FailRule, result run.Result) (f history.RuleFailure) {
+	if rule == "" {
+		return f
+	}
+	f = history.RuleFailure{Rule: rule, NoteHasCause: causeOf(job, result) != ""}
+	if result.TimedOut && result.StartError == "" {
+		f.Timeout = job.ExecutionTimeout
+	}
+	return f
+}
+
 // hasExceptedCode reports whether the command itself has exited with one of ExceptCodes. Exit codes caused by a failed
 // start or an out-of-memory kill do not count.
 func hasExceptedCode(f jobspec.FailsWhen, result run.Result) bool {
 	return result.StartError == "" && !result.OutOfMemory && slices.Contains(f.ExceptCodes, result.ExitCode)
 }
 
-// failReason says why a run counts as failed, "" if it does not. The first reason that
-// holds wins.
-func failReason(fails jobspec.FailsWhen, result run.Result) string {
+// failReason says why a run counts as failed, and by which rule. The reason is "" if the run does not count as failed. The first
+// reason that holds takes precedence.
+func failReason(fails jobspec.FailsWhen, result run.Result) (_ history.FailRule, reason string) {
 	switch {
 	case fails.Always:
-		return "failsWhen=always"
+		return history.FailsAlways, "failsWhen=always"
 	case hasExceptedCode(fails, result):
-		return ""
+		return "", ""
 	case fails.NonzeroReturn && result.ExitCode != 0 && result.ExitCode != run.ExitUnknown:
-		return fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
+		return history.FailsNonzeroReturn, fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
 	case fails.NonzeroReturn && result.OutOfMemory: // A pipeline or a script can hide the killed process's exit code.
-		return "failsWhen=nonzeroReturn and a process was killed"
+		return history.FailsNonzeroReturn, "failsWhen=nonzeroReturn and a process was killed"
 	case result.Refused: // failsWhen is about the command, which the agent has not even tried to start.
-		return notStartedNote + result.StartError
+		return "", notStartedNote + result.StartError
 	case fails.ProducesStdout && result.Stdout.Captured && !result.Stdout.Empty():
-		return "failsWhen=producesStdout and stdout is not empty"
+		return history.FailsOnStdout, "failsWhen=producesStdout and stdout is not empty"
 	case fails.ProducesStderr && result.Stderr.Captured && !result.Stderr.Empty():
-		return "failsWhen=producesStderr and stderr is not empty"
+		return history.FailsOnStderr, "failsWhen=producesStderr and stderr is not empty"
 	}
-	return ""
+	return "", ""
 }
 
 // logEnd logs an ended run, without any of its output. mu is not held.

@@ -43,7 +43,7 @@ func TestFailReason(t *testing.T) {
 		"stderr not captured": {all, run.Result{Stderr: ignored}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := failReason(c.fails, c.result); got != c.want {
+			if _, got := failReason(c.fails, c.result); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
 		})
@@ -73,7 +73,8 @@ func TestCauseOfRecordedRuns(t *testing.T) {
 		{jobspec.FailsWhen{Always: true}, run.Result{}, "exited with code 0, but failsWhen.always is set"},
 	} {
 		job := &jobspec.Job{ExecutionTimeout: 10 * time.Minute, MemoryLimit: 64 << 20}
-		record := history.Run{ExitCode: &c.result.ExitCode, FailReason: failReason(c.fails, c.result), Notes: []string{"a note"}}
+		rule, reason := failReason(c.fails, c.result)
+		record := history.Run{ExitCode: &c.result.ExitCode, FailReason: reason, Failure: ruleFailure(job, rule, c.result), Notes: []string{"a note"}}
 		if note := causeOf(job, c.result); note != "" {
 			record.Notes = []string{note, "a note"}
 		}

@@ -181,9 +181,9 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	s.byRun[active.run] = active
 	if cancelled := (history.Cancellation{Text: r.Cancelled, Code: r.CancelCode}); cancelled.Text != "" {
 		active.inheritedCancel = true
-		active.cancel(cancelError{Text: cancelled.Text, Code: cancelled.Ending()})
+		active.cancel(cancelError{Text: cancelled.Text, Code: cancelled.Code})
 	}
-	if active.cancelled().Ending() == history.OutOfContact { // A second killTimeout could last until the retry has started.
+	if active.cancelled().Code == history.OutOfContact { // A second killTimeout could last until the retry has started.
 		s.kill(active)
 	}
 	s.workers.Go(func() {
@@ -204,7 +204,7 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 // endUnadopted ends the runs in the journal that could not be adopted.
 func (s *supervisor) endUnadopted() {
 	for _, j := range s.left {
-		if j.Ending() == history.Replaced {
+		if j.Code == history.Replaced {
 			s.outcomes.replacedHere(j.Run, j.RequestedAt)
 		}
 		s.loop.Ended(j.Run, j.resultFor(core.Lost), millis(s.now()))

@@ -20,7 +20,6 @@ type inspector struct {
 	loop    *core.Loop
 	plan    *jobTable
 	roles   *roles
-	upgrade *upgrade
 }
 
 // show returns what this node knows of a chain now.
@@ -35,7 +34,6 @@ func (v *inspector) showRounds(open *openRounds) *display.Chain {
 	for _, e := range c.members {
 		job := v.describeJob(e)
 		job.AwaitedRecords = v.awaitedRecords(open, e)
-		job.LegacyRounds = v.upgrade.heldRounds(open, e.name)
 		shown.Jobs = append(shown.Jobs, job)
 	}
 	return shown

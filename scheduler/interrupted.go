@@ -40,7 +40,7 @@ func isFinalAttempt(j *jobspec.Job, r *history.Run, chained bool) bool {
 	case j.Poll != nil:
 		return endsPolling(r)
 	case r.Outcome == history.Failure:
-		return r.Ending() != history.Shutdown && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
+		return r.Code != history.Shutdown && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
 	case !j.Retry.Interrupted:
 		return false
 	case r.Outcome == history.Lost: // A chain retries all lost runs.

@@ -68,11 +68,9 @@ func TestRetriesDoNotDependOnTheWordingOfRecords(t *testing.T) {
 		run     history.Run
 		isFinal bool
 	}{
-		"stopped":           {history.Run{Outcome: history.Cancelled, Code: history.Shutdown, FailReason: "reworded"}, false},
-		"cancelled":         {history.Run{Outcome: history.Cancelled, Code: history.Requested, FailReason: history.ShutdownText}, true},
-		"exit unknown":      {history.Run{Outcome: history.Lost, Code: history.ExitUnknown, FailReason: "reworded"}, true},
-		"stopped, 0.8":      {history.Run{Outcome: history.Cancelled, FailReason: "cancelled: the agent was stopped"}, false},
-		"exit unknown, 0.8": {history.Run{Outcome: history.Lost, FailReason: history.ExitUnknownText}, true},
+		"stopped":      {history.Run{Outcome: history.Cancelled, Code: history.Shutdown, FailReason: "reworded"}, false},
+		"cancelled":    {history.Run{Outcome: history.Cancelled, Code: history.Requested, FailReason: history.ShutdownText}, true},
+		"exit unknown": {history.Run{Outcome: history.Lost, Code: history.ExitUnknown, FailReason: "reworded"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.run.StartedAt = time.Unix(1, 0)

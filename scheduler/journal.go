@@ -45,7 +45,7 @@ type journaled struct {
 // resultFor returns the result for the state. A lost run that was being cancelled counts as cancelled, so that
 // its chain does not retry it, unless the cause was an interruption.
 func (j journaled) resultFor(result core.Result) core.Result {
-	switch cause := j.Ending(); {
+	switch cause := j.Code; {
 	case cause == history.Shutdown && j.FailsAtShutdown && result != core.Succeeded:
 		return core.Failed
 	case result == core.Lost && cause != "" && cause != history.OutOfContact:
@@ -161,7 +161,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = j.resultFor(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
-		case j.Ending() == history.Replaced: // A replaced run has no record; endUnadopted writes an annotation instead.
+		case j.Code == history.Replaced: // A replaced run has no record; endUnadopted writes an annotation instead.
 			s.left[j.ID] = j
 		default: // the loop will treat the run as lost
 			h.LocalKV.Set(name, nil)

@@ -159,7 +159,7 @@ func (s *supervisor) refuse(active *activeRun) bool {
 	case active.until != 0 && millis(now) > active.until:
 		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), active.job.StartingDeadline))
 		if s.outcomes.roles.mayRunUnseen(active.tracked.chain) {
-			v.Reason += outcome.OutOfReachText
+			v = v.OutOfReach()
 		}
 	default:
 		return false

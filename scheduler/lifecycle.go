@@ -34,7 +34,6 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	d.runs.endUnadopted()
 	d.manual.resubmit(d.runs.incoming)
-	d.upgrade.begin()
 	go d.events.run(d.log)
 	d.workers.Go(func() { d.run(ctx) })
 	return nil

@@ -84,7 +84,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	}
 	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
 	d.loop.Hears(d.roles.heard, reachable, d.clock.reading())
-	sleep = min(sleep, d.upgrade.review())
+	d.outcomes.recordUnfinished()
 	d.reboots.review(ran)
 	d.manual.reroute()
 	d.outcomes.deliver()

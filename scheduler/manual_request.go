@@ -223,7 +223,7 @@ func (s *manualStarts) forbidden(e *trackedJob) error {
 	s.log.Warn("manual start refused", "job", e.name, "reason", reason)
 	s.history.AddMissed(history.Missed{
 		Job: e.name, Firing: now, At: now, Node: s.node(), HostJob: e.lastJob.Local,
-		Manual: true, Code: CodeRunning, Reason: history.ManualPrefix + reason,
+		Manual: true, Code: CodeRunning, Reason: "manual start: " + reason,
 	})
 	return &NotStartedError{Reason: reason, Code: CodeRunning}
 }

@@ -176,7 +176,7 @@ func (active *activeRun) parameterNotes() (notes []string) {
 	}
 	secrets := active.secrets(nil)
 	for _, v := range active.parameters {
-		notes = append(notes, history.ParameterNote+maskedVariable(v, secrets))
+		notes = append(notes, "started with "+maskedVariable(v, secrets))
 	}
 	return notes
 }

@@ -18,7 +18,7 @@ func (d *Dispatcher) buildParts() {
 	d.buildStarting(logs)
 	d.stores = &stores{
 		self: d.self, tasks: d.tasks, events: d.events, loop: d.loop, clock: d.clock,
-		plan: d.plan, roles: d.roles, upgrade: d.upgrade, outcomes: d.outcomes, written: func() { d.carryOut() },
+		plan: d.plan, roles: d.roles, outcomes: d.outcomes, written: func() { d.carryOut() },
 		storeStatus: &d.roles.store, memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error),
 	}
 	d.contact = &contact{
@@ -37,11 +37,7 @@ func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
 		byName: make(map[string]*trackedJob),
 	}
 	*d.roles = roles{clusterView: cluster, plan: d.plan, lacks: d.cfg.Lacks}
-	d.upgrade = &upgrade{
-		self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles,
-		clusterProgress: d.cfg.Legacy, synced: d.cfg.Synced,
-	}
-	d.inspector = &inspector{self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles, upgrade: d.upgrade}
+	d.inspector = &inspector{self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles}
 }
 
 // buildRecording builds the parts that record missed and skipped firings.
@@ -77,7 +73,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 	}
 	d.Chains = Chains{
 		self: d.self, mu: &d.mu,
-		plan: d.plan, inspector: d.inspector, requests: d.requests, manual: d.manual, upgrade: d.upgrade,
+		plan: d.plan, inspector: d.inspector, requests: d.requests, manual: d.manual,
 	}
 }
 
@@ -89,7 +85,7 @@ func (d *Dispatcher) restore() {
 	}
 	d.contact.restore()
 	for key, value := range states {
-		if state, err := core.Decode(key, value); err == nil && state.AdoptGrants(d.me, legacyHolder) {
+		if state, err := core.Decode(key, value); err == nil && state.AdoptGrants(d.me) {
 			states[key] = state.Encode(key)
 		}
 	}

@@ -89,7 +89,7 @@ func (active *activeRun) loggedTrigger() string {
 // endsPolling is isFinalAttempt for a job that polls.
 func endsPolling(r *history.Run) bool {
 	if r.Outcome == history.Failure {
-		return r.Ending() != history.NotReady && r.Ending() != history.Shutdown
+		return r.Code != history.NotReady && r.Code != history.Shutdown
 	}
 	return r.CancelledByUser()
 }

@@ -17,7 +17,7 @@ func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
 	in := &outcome.Input{
 		Outcome: o, Job: s.describeJob(e), Agent: s.describeAgent(), NewID: newRunID(s.now()),
 		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.nodeFilter(e.lastJob)),
-		HolderNode: s.roles.nodeOf(o.Holder), HolderAnswers: s.roles.heard[o.Holder] != "", HolderIsLegacy: o.Holder == legacyHolder,
+		HolderNode: s.roles.nodeOf(o.Holder), HolderAnswers: s.roles.heard[o.Holder] != "",
 	}
 	if in.WasGivenUp() && o.Firing == 0 {
 		in.Known.Attempt = outcome.StartWithoutFiring(s.history, o)

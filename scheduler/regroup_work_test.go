@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // These reloads give jobs another state while the former one still has work or gaps.
@@ -210,7 +212,7 @@ func TestMissOfAJobThatJoinsAChainAdmitsARun(t *testing.T) {
 		co.set(leading())
 		wait(time.Minute)
 		equal(t, "j", h.firings("j"), []string{"01:00/1"})
-		equal(t, "reason", []string{h.Decisions("j")[1].Reason}, []string{outcome.MovedText})
+		assert.Equal(t, history.Moved, h.Decisions("j")[1].Doubt, "doubt about the missed firing")
 	})
 }
 

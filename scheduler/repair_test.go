@@ -200,7 +200,7 @@ func TestRetriesThatDisplaceASuccessLeaveItsRoundFinished(t *testing.T) {
 func TestCancelledRunThatIsLostIsNotRetried(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		must(t, h.history.AddRun(history.Run{ID: "r", Job: "j", Attempt: 1, Outcome: history.Lost, FinishedAt: h.now()}))
-		h.history.LocalKV.Set(history.JournalPrefix+"j", []byte(`{"Job": "j", "ID": "r", "Cancelled": "cancelled via API"}`))
+		h.history.LocalKV.Set(history.JournalPrefix+"j", []byte(`{"Job": "j", "ID": "r", "Cancelled": "cancelled via API", "CancelCode": "requested"}`))
 		if _, journal := h.runs.load(); len(journal) != 1 || journal[0].Result != core.Cancelled {
 			t.Errorf("journal %+v", journal)
 		}

@@ -31,7 +31,6 @@ type stores struct {
 	clock    *clock
 	plan     *jobTable
 	roles    *roles
-	upgrade  *upgrade
 	outcomes *recorder
 	// written is called after an update in the background, to carry out its effects.
 	written func()
@@ -193,8 +192,7 @@ func (s *stores) change(key string, read store.Read) ([]byte, error) {
 	return s.loop.Change(key, read.Value, read.Fence, read.Token, s.clock.reading())
 }
 
-// prepare adjusts a stored value before the loop reads it. Adjustments are needed only after an upgrade or a
-// change of backend.
+// prepare adjusts a stored value before the loop reads it. Adjustments are needed only after a change of backend.
 func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if key == core.SlotsKey {
 		return read, nil
@@ -207,12 +205,10 @@ func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if c != nil && c.key() != key {
 		c = nil // Only runs and rounds are left in this state.
 	}
-	continued := c != nil && s.plan.continueOnNewBackend(c, s.roles.Role(key, c.name), &state, &read.Fence)
-	imported, err := s.upgrade.importInto(key, c, &state, read.Fence)
-	if continued || imported {
+	if c != nil && s.plan.continueOnNewBackend(c, s.roles.Role(key, c.name), &state, &read.Fence) {
 		read.Value = state.Encode(key)
 	}
-	return read, err
+	return read, nil
 }
 
 // concluded tells the loop how an update has ended.

@@ -67,9 +67,6 @@ func (w watcher) observed(key string, s *core.State) {
 		w.loop.Set(w.plan.chainIn(c, sharedLane))
 	}
 	w.plan.sweep(key)
-	if s.Fence.Lifted != 0 {
-		w.upgrade.watch(key, s)
-	}
 	// Without a quorum or the lease, this node's role for a PreferLeader job depends on the stored state.
 	if e := w.plan.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
 		w.roles.stale = true

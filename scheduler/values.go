@@ -114,7 +114,7 @@ func (s *supervisor) inheritValues(active *activeRun, g core.Start) (history.Run
 	if len(missing) > 0 {
 		return values, unknownValuesError(missing)
 	}
-	if wasWithdrawn := last != nil && last.StartedAt.IsZero() && last.Ending() == history.Requested; wasWithdrawn && !job.IsStep() {
+	if wasWithdrawn := last != nil && last.StartedAt.IsZero() && last.Code == history.Requested; wasWithdrawn && !job.IsStep() {
 		return values, errors.New("its start in this round was cancelled")
 	}
 	return values, nil

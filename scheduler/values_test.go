@@ -353,7 +353,7 @@ func TestRepeatOfARunOfAnOlderVersionAsksForItsValues(t *testing.T) {
 		at := h.now().Add(-time.Hour)
 		require.NoError(t, h.history.AddRun(history.Run{
 			ID: "old", Job: "refund", Node: me, Firing: at, Attempt: 1, StartedAt: at, FinishedAt: at,
-			Outcome: history.Failure, Notes: []string{"started with CUSTOMER=4711"},
+			Outcome: history.Failure, Values: &history.RunValues{Unknown: []string{"CUSTOMER"}},
 		}))
 		assert.ErrorContains(t, h.repeatWith("refund", at, nil), "-set CUSTOMER=", "a repeat without the value")
 	})

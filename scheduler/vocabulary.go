@@ -94,7 +94,6 @@ const (
 	RunningText    = outcome.RunningText
 	LastFailedText = outcome.LastFailedText
 	BlockedText    = outcome.BlockedText
-	MovedText      = outcome.MovedText
 )
 
 // LacksRecordsText is the Step.Reason if this node cannot tell the state of a step.

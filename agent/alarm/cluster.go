@@ -20,7 +20,7 @@ const (
 )
 
 // clusterJob is Alarm.Job in the records of cluster problems; no job can have this name.
-const clusterJob = "\ncluster"
+const clusterJob = history.ClusterJob
 
 // recoveryTexts holds the recovery message of each check.
 var recoveryTexts = map[string]string{
@@ -44,7 +44,7 @@ type clusterObservation struct {
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
 func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
 	records := make(map[clusterCheck]history.Alarm)
-	for _, a := range slices.Concat(w.cfg.History.Alarms.Of(legacyClusterJob), w.cfg.History.Alarms.Of(clusterJob)) {
+	for _, a := range w.cfg.History.Alarms.Of(clusterJob) {
 		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
 			records[clusterCheck{a.Check, a.Node}] = a
 		}
@@ -92,9 +92,6 @@ func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealt
 			// The ID is equal on nodes with the same record.
 			current = &detectedProblem{id: fmt.Sprint("revision ", before.Revision+1)}
 			reason = found.problem.Reason
-			if !before.Open() && before.Job == legacyClusterJob {
-				before = w.cfg.History.Alarms.Get(clusterJob, key.check, key.node)
-			}
 		}
 		if after, changed := w.transition(before, current, now); changed {
 			notify = append(notify, w.send(nil, after, report.Alarm{Check: key.check, Node: key.node}, reason)...)
@@ -124,6 +121,5 @@ func (w *hookWatcher) due(r history.Alarm, c clusterObservation, reports bool, n
 	case r.Check == health.CodeNoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
-	leftToMajority := w.role.Drifted && !legacyMajorityIgnores(r.Check)
-	return reports && !leftToMajority && lasted >= c.problem.Grace+rankDelay
+	return reports && !w.role.Drifted && lasted >= c.problem.Grace+rankDelay
 }

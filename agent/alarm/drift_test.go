@@ -194,32 +194,11 @@ func TestLeaseProblems(t *testing.T) {
 	}
 }
 
-// Version 0.2.0 keeps its records under the job "", and ends every problem there that it does not see.
-func TestRecordsOfVersion020(t *testing.T) {
-	w := newCluster(t, 1, 3)
-	old := w.nodes[2]
-	old.watcher.Apply(Settings{})
-	old.jobSet = "other"
-	old.db.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: "1", By: old.process, Notified: true})
-	w.expect("the old node differs, and has reported that it has no quorum", 5*time.Minute, "jobs-differ")
-	if seen := old.db.Alarms.Of(""); len(seen) != 1 || seen[0].Resolved {
-		t.Errorf("the old node sees %+v", seen)
-	}
-	old.jobSet = ""
-	w.pass(time.Minute, never, calm)
-	if got := w.messages(); got != "jobs-differ over, no-quorum over" && got != "no-quorum over, jobs-differ over" {
-		t.Errorf("when it agrees again: %q", got)
-	}
-	old.jobSet = "other"
-	old.db.Alarms.Set(history.Alarm{Check: health.CodeJobsDiffer, Problem: "1", By: old.process, Notified: true})
-	w.expect("it reports the difference first", 5*time.Minute, "")
-}
-
 // A process that is out of sight and reports a problem again is contradicted only once.
 func TestUnknownProcessIsOverruledOncePerDay(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, want := range []string{"no-quorum over", "", ""} {
-		w.nodes[1].db.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
+		w.nodes[1].db.Alarms.Set(history.Alarm{Job: clusterJob, Check: health.CodeNoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
 		w.expect("it reports", time.Minute, want)
 	}
 	w.now = w.now.Add(overrideInterval)

@@ -35,7 +35,7 @@ func Run(r history.Run) api.Run {
 
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
-		OutOfMemory: r.FailedOutOfMemory(),
+		OutOfMemory: r.OutOfMemory,
 		ErrorLine:   r.ErrorLine,
 		Values:      Values(&r),
 		PollUntil:   api.At(r.PollUntil),
@@ -61,7 +61,10 @@ func Values(r *history.Run) *api.Values {
 
 // Missed converts a missed firing.
 func Missed(m history.Missed) api.Missed {
-	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
+	return api.Missed{
+		Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, MayHaveRun: m.Doubt != "",
+		First: api.At(m.First), Count: m.Count,
+	}
 }
 
 // ClusterMissed is Missed with the node that recorded it.

@@ -410,7 +410,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 func TestRefusedManualStartIsNoFiring(t *testing.T) {
 	w := newWorld()
 	w.records["step"] = append(slices.Clone(w.records["tick"]),
-		MissedRecord(&history.Missed{Firing: at(7.51), At: at(7.51), Code: scheduler.CodeRunning, Reason: "manual start: " + scheduler.RunningText}))
+		MissedRecord(&history.Missed{Firing: at(7.51), At: at(7.51), Code: scheduler.CodeRunning, Manual: true}))
 	assert.Equal(t, "20 map[ran:20]", summary(w.audit("step")), "summary of the audit")
 }
 

@@ -61,7 +61,7 @@ func RunRecord(r *history.Run) Record {
 
 // MissedRecord returns the record of missed firings. That of a refused manual start has no firing.
 func MissedRecord(m *history.Missed) Record {
-	if m.IsManual() {
+	if m.Manual {
 		return Record{Kind: Missed, Manual: true}
 	}
 	out := Record{Job: m.Job, Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, HostJob: m.HostJob, Cause: m.Code}
@@ -189,7 +189,7 @@ func (r *Record) identity() *history.Run {
 func (r *Record) isGrantedStart() bool {
 	onlyGrantIsKnown := r.Inferred && r.Written.IsZero()
 	hadProcess := r.Kind == Ran || (r.Kind == Lost && !onlyGrantIsKnown)
-	return hadProcess && r.AloneSince.IsZero() && !r.legacyManual()
+	return hadProcess && r.AloneSince.IsZero()
 }
 
 // overlay returns the points, and what they leave of the ranges. All are in order.

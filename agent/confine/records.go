@@ -135,6 +135,7 @@ func (s *sender) withinRunningLimit(entries []history.Entry) []history.Entry {
 // ownEntry returns an entry with exactly one record, and whether the worker may write that.
 func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
 	own.Number = e.Number
+	recordIn(e).MigrateFromPeer() // The checks must see the fields that this adds.
 	if job := e.Job(); job != "" && !election.Printable(job, history.MaxName) {
 		return own, false // Checks of the cluster have such names.
 	}
@@ -234,7 +235,7 @@ func (s *sender) ownMiss(m *history.Missed) bool {
 	m.Unreported = false
 	bound(m)
 	m.Code = s.code(m.Code)
-	if m.ForWholeCluster() && (m.HostJob || !s.hasState(m.Job)) {
+	if m.Once && (m.HostJob || !s.hasState(m.Job)) {
 		return false
 	}
 	return m.Node == s.name && s.mayRecord(m.Job, m.HostJob)

@@ -77,7 +77,7 @@ func (e *evaluator) newestBlockedRound() (round *blockedRound) {
 		}
 	}
 	if n := len(e.Misses); n > 0 && len(e.Definition.After) > 0 {
-		if m := e.Misses[n-1]; m.Reason == scheduler.MovedText && m.Firing.After(newest) {
+		if m := e.Misses[n-1]; m.Doubt == history.Moved && m.Firing.After(newest) {
 			round = &blockedRound{Missed: m}
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apirecord"
@@ -165,7 +164,7 @@ func (s subject) missed() (found []condition) {
 		if f.Node != "" && !s.Alone && s.Host == "" { // otherwise the host goes without saying
 			f.Detail += " on " + f.Node
 		}
-		f.mayHaveRun = m.Code == scheduler.CodeFenced || strings.Contains(m.Reason, "may have run")
+		f.mayHaveRun = m.Code == scheduler.CodeFenced || m.MayHaveRun
 		f.Detail += ": " + m.Reason + s.clockCause()
 		switch {
 		case m.Remainder != nil:

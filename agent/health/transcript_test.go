@@ -148,7 +148,8 @@ func (s *script) apply(words []string) {
 	case "reopened":
 		s.progress.Open = []time.Time{period.First}
 	case "moved":
-		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved, Reason: scheduler.MovedText})
+		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved,
+			Doubt: history.Moved, Reason: "it was pending when the job was moved to another chain, which may have run it"})
 	case "fifty-manual-successes":
 		for i := range 50 {
 			at := period.First.Add(time.Duration(i) * time.Second)
@@ -234,7 +235,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	case "not-yet":
 		run.Outcome, run.PollUntil = history.NotYet, s.status.Job.Poll.Deadline(run.Attempt, run.FinishedAt)
 	case "killed":
-		run.Outcome, run.FailReason = history.Cancelled, history.ShutdownText
+		run.Outcome, run.Code, run.FailReason = history.Cancelled, history.Shutdown, history.ShutdownText
 	default:
 		run.Outcome = history.Outcome(event)
 	}

@@ -64,6 +64,7 @@ func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
 
 func apiStep(s scheduler.Step) api.Step {
 	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: inspect.APIAwaiting(s.Awaiting)}
+	out.NeedsApproval = s.AwaitsApproval
 	out.Parameters = each(s.Job.Parameters, inspect.APIParameter)
 	out.Values = each(s.Values, func(v scheduler.StepValue) api.StepValue {
 		return api.StepValue{Name: v.Name, Value: v.Value, Origin: string(v.Origin), Secret: v.IsSecret}

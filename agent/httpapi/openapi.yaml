@@ -2489,6 +2489,7 @@ components:
         at: {$ref: "#/components/schemas/Instant"}
         code: {type: string}
         reason: {type: string}
+        may_have_run: {type: boolean, description: "An unreachable node or a different chain may have run the firing. The code fenced implies the same."}
         node: {type: string, description: The one that recorded it; with scope=cluster.}
         first: {$ref: "#/components/schemas/Instant"}
         count: {type: integer, minimum: 1, description: "How many firings the record stands for, if there are several: from first to firing."}
@@ -2513,6 +2514,7 @@ components:
               after: {type: array, description: The jobs before it., items: {type: string}}
               state: {type: string, enum: [waiting, running, succeeded, retrying, failed, blocked, missed, unknown, lost, skipped]}
               approval: {type: boolean, description: It runs no command and waits for a decision.}
+              needs_approval: {type: boolean, description: Only that decision is missing in this round.}
               awaiting: {type: array, description: "All rounds that wait for this approval, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
               node: {type: string}
               started_at: {$ref: "#/components/schemas/Instant"}

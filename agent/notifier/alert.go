@@ -94,7 +94,6 @@ func (a alert) initState(current string) {
 	unknown := len(runs) == 0
 	failed := a.missedSince(time.Time{}) || slices.ContainsFunc(runs, func(r history.Run) bool { return r.Outcome != history.Success })
 	a.setState(unknown || failed && a.node == "", time.Time{})
-	a.adoptLegacyAlert(failed, unknown)
 }
 
 // trigger opens the alert.

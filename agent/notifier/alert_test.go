@@ -173,26 +173,6 @@ func TestResolveIsRepeated(t *testing.T) {
 	p.report(p.node("a", a.History), old)
 }
 
-// Version 0.2.0 opened one alert for all nodes. It is resolved once, when the job fails on none of them.
-func TestAlertOfVersion020(t *testing.T) {
-	p := newPaging(t, election.EveryNode)
-	a, b, c := p.node("a", history.NewMemory()), p.node("b", history.NewMemory()), p.node("c", history.NewMemory())
-	p.record(a, history.Failure)
-	p.record(b, history.Failure)
-	p.record(c, history.Success)
-	p.succeeds(c)
-	p.succeeds(a)
-	p.fails(b, "trigger j: node b")
-	p.succeeds(a)
-	p.succeeds(b, "resolve j: node b", "resolve j")
-	p.succeeds(a)
-
-	volatile := p.node("d", history.NewMemory())
-	volatile.Durable = false
-	p.succeeds(volatile, "resolve j: node d", "resolve j")
-	p.succeeds(volatile)
-}
-
 // A clock that is set back neither resolves the alert of a new failure nor keeps it open.
 func TestAlertAfterClockChange(t *testing.T) {
 	p := newPaging(t, election.Leader)

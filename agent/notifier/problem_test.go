@@ -116,7 +116,7 @@ func TestOnLateLeadsToTheRunThatCausedIt(t *testing.T) {
 	got := bodiesOf(t, "{{ default_text }} [{{ fail_reason }}]", func(s Sender, hooks *report.Hooks) {
 		testutil.Must(t, s.History.AddRun(history.Run{
 			ID: "r1", Job: "sync", Node: "shop1", Outcome: history.Failure, FinishedAt: time.Now(),
-			FailReason: "failsWhen=nonzeroReturn", ExitCode: new(73), Output: []history.Line{{Stream: "stderr", Text: "quota exceeded"}},
+			Failure: history.RuleFailure{Rule: history.FailsNonzeroReturn}, ExitCode: new(73), Output: []history.Line{{Stream: "stderr", Text: "quota exceeded"}},
 		}))
 		job := &jobspec.Job{Name: "sync", OnLate: hooks, SaveLimit: 10, CaptureStderr: true}
 		s.Alarm(job, report.Alarm{Check: "maxConsecutiveFailures", Run: "r1"}, "3 runs have failed", func() {})

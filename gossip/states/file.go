@@ -126,7 +126,7 @@ func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err er
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", lockName, err)
 	}
-	if err := retireLegacyVotes(dir); err != nil {
+	if err := retireOldVotes(dir); err != nil {
 		return c, err
 	}
 	c, err = read(f.path, node)

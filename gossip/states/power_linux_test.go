@@ -39,7 +39,7 @@ func TestRemovalSurvivesAPowerCut(t *testing.T) {
 func TestLegacyVotesStayRetiredAfterAPowerCut(t *testing.T) {
 	survived := testutil.AfterPowerCut(t, func(dir string) {
 		require.NoError(t, boltfile.Create(filepath.Join(dir, "votes.db")))
-		require.NoError(t, retireLegacyVotes(dir))
+		require.NoError(t, retireOldVotes(dir))
 	})
 	assert.NoFileExists(t, filepath.Join(survived, "votes.db"))
 }

@@ -114,7 +114,7 @@ func New(cfg Config) (*Store, error) {
 	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger())
 	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause), stateQuery: newBlockingQuery(pagesPause)}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
-		Reboot: s.key + "/reboot", LegacyKeys: legacyKeys(s.key)}
+		Reboot: s.key + "/reboot", Floor: s.key + "/floor", OldClaims: s.key + "-claims/", OldRunning: s.key + "/running/"}
 	s.Buckets = lease.NewBuckets(s.Records, s.key+"-state/")
 	if err := s.Reload(); err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func TestWatchReportsChanges(t *testing.T) {
 		w.AwaitHeard(what, told)
 	}
 	step("the beginning", func() {})
-	for _, prefix := range []string{s.Running, s.Claims} {
+	for _, prefix := range []string{s.OldRunning, s.OldClaims} {
 		var writes []lease.KeyWrite
 		for i := range 50 {
 			writes = append(writes, lease.KeyWrite{Key: prefix + strconv.Itoa(i), Value: []byte("x")})

@@ -47,11 +47,11 @@ func newestClaim(text string) (int64, error) {
 	case len(b) < claimsHeader:
 		return 0, errClaimsTruncated
 	}
-	legacy, err := newestLegacyClaim(b[claimsHeader:])
+	watermark, err := newestWatermark(b[claimsHeader:])
 	if err != nil {
 		return 0, err
 	}
-	return max(decodeInstant(b[1:]), legacy), nil
+	return max(decodeInstant(b[1:]), watermark), nil
 }
 
 // decodeInstant reads the first instantSize bytes.

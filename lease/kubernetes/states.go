@@ -91,6 +91,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 		annotate(l, statesKey, p.next.text)
 		if hold != nil {
 			annotate(l, claimsKey, p.claims)
+			deleteRunningMarks(l)
 		}
 		return true, nil
 	}})

@@ -98,8 +98,6 @@ type Job struct {
 	WantsSlotFor *core.Run
 	// NodeLimit describes a full limit of the node on which the job's next work would start. It is zero if there is none.
 	NodeLimit FullLimit
-	// LegacyRounds has the rounds that nodes with a version before 0.3 have yet to run.
-	LegacyRounds []core.Span
 }
 
 // FullLimit is a limit of one node whose slots are all taken.

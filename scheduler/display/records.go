@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -23,7 +24,7 @@ func (c *Chain) closedByMove(job *Definition) (closed []time.Time) {
 		return nil
 	}
 	for _, m := range c.Records.Misses(job.Name) {
-		if m.Reason == outcome.MovedText {
+		if m.Doubt == history.Moved {
 			closed = append(closed, m.Firing)
 		}
 	}

@@ -37,6 +37,8 @@ type Step struct {
 	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
 	// Presumed is set if State follows only from the absence of a record. It is wrong if this node lacks records.
 	Presumed bool
+	// AwaitsApproval is set if only a person's decision is missing.
+	AwaitsApproval bool
 	// NotInRound is set if the round began without the job.
 	NotInRound bool
 	// RepeatedAt is the newest history.Run.RepeatedAt of this job and those before it.

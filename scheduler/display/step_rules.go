@@ -8,11 +8,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// The reasons that other packages show too.
-const (
-	LegacyText       = "the nodes with a version before 0.3 are handling this round: ask one of them, or finish the upgrade"
-	LacksRecordsText = "this node lacks records of this round: ask another node"
-)
+// LacksRecordsText is a reason that other packages show too.
+const LacksRecordsText = "this node lacks records of this round: ask another node"
 
 const recordsDroppedText = "this round is older than the job's recent records"
 
@@ -29,7 +26,6 @@ func stepRules() []func(*inquiry) bool {
 		runMayBeDropped,
 		wasPaused,
 		hasRecordWithoutRun,
-		isLeftToLegacyNodes,
 		isAheadOfState,
 		isNotPartOfRound,
 		hasNoRecord,
@@ -185,13 +181,6 @@ func hasRecordWithoutRun(q *inquiry) bool {
 	}
 	if reason := q.chain.skipOfFirstJob(q.job, q.at).Reason(); reason != "" {
 		return q.is(Skipped, reason)
-	}
-	return false
-}
-
-func isLeftToLegacyNodes(q *inquiry) bool {
-	if q.awaited == nil && core.Spans(q.chain.job(q.job.Name).LegacyRounds).Has(core.TimeOf(q.at)) {
-		return q.is(Waiting, LegacyText)
 	}
 	return false
 }

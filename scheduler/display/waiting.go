@@ -14,9 +14,6 @@ import (
 
 // This file explains why work waits. Package core decides that.
 
-// ApprovalText is the reason of a step that waits for a person. The dashboard matches it.
-const ApprovalText = "it waits for an approval"
-
 // Owed describes the firings that a job must still run.
 type Owed struct {
 	Count       int64
@@ -145,13 +142,14 @@ func (c *Chain) CountWaiting(job string) (retries, rounds int) {
 	return retries, rounds
 }
 
-// waitsFor says why a step has not started.
+// waitsFor says why a step has not started, and sets AwaitsApproval.
 func (q *inquiry) waitsFor() string {
 	switch oldest := q.chain.State.Rounds.OldestWaiting(q.job.Name); {
 	case q.awaited != nil:
 		return q.awaited.job.Name + " has not ended"
 	case q.job.Approval:
-		return ApprovalText
+		q.AwaitsApproval = true
+		return "it waits for an approval"
 	case oldest != 0 && oldest.UTC().Before(q.at):
 		return "its round of " + timeText(oldest) + " comes first"
 	}

@@ -7,10 +7,13 @@ import (
 	"time"
 )
 
+// ClusterJob is the Alarm.Job of the checks of the cluster. No job can have this name.
+const ClusterJob = "\ncluster"
+
 // Alarm is the cluster-wide state of one check: whether it is failing, and which node reports that.
 // Among the records of a check, the highest Revision wins.
 type Alarm struct {
-	Job   string `json:"job,omitempty"` // "" for a check of the cluster
+	Job   string `json:"job,omitempty"` // ClusterJob for a check of the cluster
 	Check string `json:"check"`
 	Node  string `json:"node,omitempty"` // the node that is checked; "" for all nodes
 
@@ -49,7 +52,7 @@ type AlarmFold struct {
 	// SentAt is when the alert's latest message was recorded.
 	SentAt time.Time `json:"sent,omitzero"`
 
-	// The remaining fields are absent from a record that version 0.9 has written or relayed.
+	// The remaining fields are absent from a record that version 0.9 has stored.
 
 	// Error is the group of a host's problem when the host was added to the alert, and Line is the line of its output
 	// that explains the failure. Joined is set if the alert was already open.

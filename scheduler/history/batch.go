@@ -128,7 +128,7 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	return cmp.Or(b.progress.write(tx), b.header.write(tx), bucket(tx, bucketMeta).Put(keyReplicaID, []byte(b.replicaID)))
+	return cmp.Or(b.progress.write(tx), markMigrated(tx), b.header.write(tx), bucket(tx, bucketMeta).Put(keyReplicaID, []byte(b.replicaID)))
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.

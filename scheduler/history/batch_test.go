@@ -41,6 +41,7 @@ func TestSnapshotIsComplete(t *testing.T) {
 		delete(all, key{bucketMeta, string(keyAlive)})
 		delete(all, key{bucketMeta, string(keyStamp)})
 		delete(all, key{bucketMeta, string(keyAged)})
+		delete(all, key{bucketMeta, string(keyMigrated)})
 		delete(all, key{bucketMeta, string(keyWALSequence)})
 		return all
 	}

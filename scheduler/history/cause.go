@@ -2,15 +2,10 @@ package history
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
 )
-
-// TimeoutNote is the prefix of the first note of a run that has exceeded its executionTimeout. The rest of the note is
-// the timeout, such as "1m30s".
-const TimeoutNote = "ended by its executionTimeout of "
 
 // Ending says why a run did not simply succeed or fail, for example because a user cancelled it or its exit code is
 // unknown. The values are stored, and sent to other nodes.
@@ -28,24 +23,25 @@ const (
 	Unobserved   Ending = "unobserved"     // no record says how it ended
 )
 
-// Ending returns Code, also for a record from an older version.
-func (r *Run) Ending() Ending {
-	if r.Code != "" || r.Outcome == "" {
-		return r.Code
-	}
-	return EndingInText(r.FailReason)
-}
+// The reasons of some endings.
+const (
+	ReplacedText     = "replaced by a newer run"
+	ShutdownText     = "cancelled: the agent was stopped"
+	InterruptedText  = "interrupted: the agent was stopped" // replaces ShutdownText if the run counts as failed
+	OutOfContactText = "its node ended it after losing contact with the cluster (lostAfter)"
+	ExitUnknownText  = "the exit code is not known, because the process outlived the agent that started it"
+)
 
 // WasInterrupted reports whether the run was killed at shutdown, or is lost and is not known to have ended by itself.
 func (r *Run) WasInterrupted() bool {
-	return r.KilledAtShutdown() || r.Outcome == Lost && r.Ending() != ExitUnknown
+	return r.KilledAtShutdown() || r.Outcome == Lost && r.Code != ExitUnknown
 }
 
 // KilledAtShutdown reports whether the agent cancelled the run because it was stopping. A manual start that was still
 // waiting does not count.
 func (r *Run) KilledAtShutdown() bool {
 	isWaitingManualStart := r.StartedAt.IsZero() && r.Firing.IsZero()
-	return r.Outcome == Cancelled && r.Ending() == Shutdown && !isWaitingManualStart
+	return r.Outcome == Cancelled && r.Code == Shutdown && !isWaitingManualStart
 }
 
 // IsDroppedRetry reports whether the record is about a retry that never started, so that the failure before it is final.
@@ -61,8 +57,26 @@ func (r *Run) CancelledByUser() bool {
 // IsBackfill reports whether a user asked for a past firing to be run or repeated.
 func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.RepeatedAt.IsZero()) }
 
-// Cause explains why the run did not succeed, and returns "" for a success. The text is derived from FailReason, whose
-// format is stable, so Cause also works for the records of older versions.
+// FailRule is a key of failsWhen. The values are stored.
+type FailRule string
+
+// The rules.
+const (
+	FailsAlways        FailRule = "always"
+	FailsNonzeroReturn FailRule = "nonzeroReturn"
+	FailsOnStdout      FailRule = "producesStdout"
+	FailsOnStderr      FailRule = "producesStderr"
+)
+
+// RuleFailure describes the failure of a run by failsWhen.
+type RuleFailure struct {
+	Rule FailRule `json:"rule,omitempty"`
+	// NoteHasCause is set if the first of Run.Notes says what has happened: a failed start, a timeout, a lack of memory or a signal.
+	NoteHasCause bool          `json:"noted,omitempty"`
+	Timeout      time.Duration `json:"timeout,omitempty"` // the executionTimeout, if the run has exceeded it
+}
+
+// Cause explains why the run did not succeed, and returns "" for a success.
 func (r *Run) Cause() string {
 	cause, _ := r.Explain()
 	return cause
@@ -70,14 +84,14 @@ func (r *Run) Cause() string {
 
 // Explain returns the result of Cause, and the notes that do not repeat the cause.
 func (r *Run) Explain() (cause string, notes []string) {
-	rule, byRule := strings.CutPrefix(r.FailReason, "failsWhen=")
-	if !byRule {
+	switch f := r.Failure; {
+	case f.Rule == "":
 		return r.FailReason, r.Notes
-	}
-	if len(r.Notes) > 0 {
-		if cause := causeInNote(r.Notes[0]); cause != "" {
-			return cause, r.Notes[1:]
-		}
+	case !f.NoteHasCause || len(r.Notes) == 0:
+	case f.Timeout != 0:
+		return "timed out after " + run.DurationText(f.Timeout), r.Notes[1:]
+	default:
+		return r.Notes[0], r.Notes[1:]
 	}
 	exit := "ended"
 	switch {
@@ -89,13 +103,14 @@ func (r *Run) Explain() (cause string, notes []string) {
 	default:
 		exit = fmt.Sprint("exited with code ", *r.ExitCode)
 	}
-	switch key, _, _ := strings.Cut(rule, " "); key {
-	case "always":
+	switch r.Failure.Rule {
+	case FailsAlways:
 		exit += ", but failsWhen.always is set"
-	case "producesStdout":
+	case FailsOnStdout:
 		exit += ", but wrote to standard output; set failsWhen.producesStdout: false to allow that"
-	case "producesStderr":
+	case FailsOnStderr:
 		exit += ", but wrote to standard error; " + r.howToAllowStderr() + " to allow that"
+	default:
 	}
 	return exit, r.Notes
 }
@@ -105,19 +120,4 @@ func (r *Run) howToAllowStderr() string {
 		return "append 2>&1 to the command"
 	}
 	return "set failsWhen.producesStderr: false"
-}
-
-// causeInNote returns the cause that the first note of a run states, or "" if the note is about something else.
-func causeInNote(note string) string {
-	if text, ok := strings.CutPrefix(note, TimeoutNote); ok {
-		if limit, err := time.ParseDuration(text); err == nil {
-			return "timed out after " + run.DurationText(limit)
-		}
-	}
-	for _, prefix := range []string{"not started: ", "out of memory: ", "ended by signal "} {
-		if strings.HasPrefix(note, prefix) {
-			return note
-		}
-	}
-	return ""
 }

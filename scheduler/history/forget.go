@@ -22,7 +22,7 @@ func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 		}
 		h.records.others.missed.expire(func(m *Missed) bool { return m.HostJob && obsolete(m.Node, m.At) })
 		for _, index := range h.annotations.indexes {
-			index.expire(func(n *Annotation) bool { return n.aboutHostJob() && obsolete(n.Node, n.At) })
+			index.expire(func(n *Annotation) bool { return n.HostJob && obsolete(n.Node, n.At) })
 		}
 		h.Alarms.expire(func(a *Alarm) bool { return obsolete(a.host(), a.At) })
 	})

@@ -13,9 +13,6 @@ import (
 // HostJobKind is the Annotation.Kind with which a host describes one of its own jobs.
 const HostJobKind = "host-job"
 
-// aboutHostJob also checks the kind, because version 0.3 drops HostJob from the annotations that it stores or relays.
-func (n *Annotation) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
-
 // hostList names the part of a list that belongs to a host.
 func hostList(list, node string) string { return list + "\x00" + node }
 
@@ -65,7 +62,7 @@ func missedList(k *record[Missed]) string {
 }
 
 func annotationList(k *record[Annotation]) string {
-	if k.replicaID != "" && k.value.aboutHostJob() {
+	if k.replicaID != "" && k.value.HostJob {
 		return hostList(k.value.list(), k.value.Node)
 	}
 	return k.value.list()
@@ -164,7 +161,7 @@ func (h *DB) HostJobs() (jobs []HostJob) {
 	}
 	for _, index := range h.annotations.indexes[withJob:] {
 		for _, list := range index.byJob {
-			if n := &list.items[len(list.items)-1].value; n.aboutHostJob() {
+			if n := &list.items[len(list.items)-1].value; n.HostJob {
 				jobs = append(jobs, HostJob{n.Node, n.Job})
 			}
 		}

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -16,14 +15,6 @@ const JournalPrefix = "run "
 type Cancellation struct {
 	Text string `json:"Cancelled,omitempty"` // becomes Run.FailReason
 	Code Ending `json:"CancelCode,omitempty"`
-}
-
-// Ending returns Code, also for a cancellation that an older version has stored.
-func (c Cancellation) Ending() Ending {
-	if c.Text == "" {
-		return ""
-	}
-	return cmp.Or(c.Code, EndingInText(c.Text), Requested)
 }
 
 // JournalRun is part of an entry in the journal, the list of granted runs that the scheduler keeps in the LocalKV.

@@ -123,7 +123,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			continue
 		}
 		cancelled := journal[id].Cancellation
-		if cancelled.Ending() == Replaced { // The scheduler writes the annotation about the replacement.
+		if cancelled.Code == Replaced { // The scheduler writes the annotation about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)
 			continue
@@ -132,7 +132,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 		run.markLost()
 		// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
 		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
-		if ending := cancelled.Ending(); ending != "" {
+		if ending := cancelled.Code; ending != "" {
 			run.Code, run.FailReason = ending, cancelled.Text
 		}
 		if run.Code != Unobserved && run.Code != OutOfContact {

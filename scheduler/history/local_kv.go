@@ -10,7 +10,6 @@ type LocalKV struct {
 	*changes
 	byName  map[string][]byte
 	backend Backend
-	legacy  *Legacy // nil: none, or not decoded yet
 }
 
 // Set stores a value of the scheduler, or removes the entry if the value is empty. The value is written together with

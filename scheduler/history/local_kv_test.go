@@ -46,8 +46,8 @@ func TestLocalKV(t *testing.T) {
 			s = handOver(t, s)
 		}
 		wantValues(t, s, want)
-		if replicaID, number := s.ReplicaID(); s.LocalKV.Legacy() != nil || len(s.Replica.Batch(replicaID, 0, 1000).Entries) > 0 {
-			t.Errorf("legacy %+v, or values are among the changes up to %d", s.LocalKV.Legacy(), number)
+		if replicaID, number := s.ReplicaID(); len(s.Replica.Batch(replicaID, 0, 1000).Entries) > 0 {
+			t.Errorf("values are among the changes up to %d", number)
 		}
 	})
 }

@@ -112,7 +112,7 @@ func (r *Run) Certainty() Certainty {
 // same reports whether two records of a job end with the same missed firing. Records with different ends are both kept,
 // even if they overlap.
 func (x *Missed) same(y *Missed) bool {
-	forWholeCluster := x.ForWholeCluster() && y.ForWholeCluster()
+	forWholeCluster := x.Once && y.Once
 	return x.Firing.Equal(y.Firing) && (forWholeCluster || x.Node == y.Node)
 }
 

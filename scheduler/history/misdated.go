@@ -31,11 +31,3 @@ func (r Record) Redate(limit, now time.Time) (changed bool) {
 	}
 	return changed
 }
-
-// repairDates corrects a record of another node while the file is loaded. Version 0.5 stored any date that a confined
-// worker sent. The limit is fixed, because this node's clock may be wrong at a start.
-func (c *changes) repairDates(replicaID string, stored key, r Record) {
-	if replicaID != "" && r.Redate(LatestTime, c.now()) {
-		c.writer.put(stored, r.value())
-	}
-}

@@ -14,8 +14,8 @@ func TestStoredRunFromTheYear10000IsRepairedOnce(t *testing.T) {
 	h := openPath(t, path)
 	late := time.Date(9999, 12, 31, 23, 30, 0, 0, time.FixedZone("", -3600))
 	run := Run{ID: "1", Job: "j", Node: "web", Outcome: Failure, FinishedAt: late}
-	must(t, h.change(func() { h.records.keepRun(&record[Run]{replicaID: "0000000000000011", number: 1, value: run}, nil) }))
 	must(t, h.Close())
+	writeAsEarlierVersion(t, path, map[key]any{runKey(&record[Run]{replicaID: "0000000000000011", number: 1}): run})
 
 	var ends [2]time.Time
 	for i := range ends {

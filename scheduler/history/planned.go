@@ -11,7 +11,7 @@ import (
 )
 
 // Pauses and silences can be planned for a later time. They are stored and sent apart from the other pauses and
-// silences, because version 0.9 ignores the start of a pause, and would apply a planned pause at once.
+// silences, because a job can have several planned periods, but only one pause.
 
 // PeriodKind says what a PlannedPeriod does. The values are stored.
 type PeriodKind string

@@ -264,7 +264,6 @@ func (b *recordSet) loadRun(name string, data []byte) error {
 	if err := k.decode(name, data); err != nil {
 		return err
 	}
-	b.repairDates(k.replicaID, runKey(k), Record{Run: &k.value})
 	switch {
 	case k.replicaID == "":
 		b.number = max(b.number, k.number)
@@ -282,7 +281,6 @@ func (b *recordSet) loadMissed(name string, data []byte) error {
 	if err := k.decode(name, data); err != nil {
 		return err
 	}
-	b.repairDates(k.replicaID, missedKey(k), Record{Missed: &k.value})
 	if k.replicaID == "" {
 		b.number = max(b.number, k.number)
 	}

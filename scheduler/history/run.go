@@ -47,11 +47,13 @@ type Run struct {
 
 	// Values is nil if the run has none. Read it with RecordedValues.
 	Values *RunValues `json:"values,omitempty"`
-	// PollUntil is the deadline of the polling, which versions before 0.10 only estimate. It is set only if the job is polled again unless this run has a result.
+	// PollUntil is the deadline of the polling. It is set only if the job is polled again unless this run has a result.
 	PollUntil time.Time `json:"poll_until,omitzero"`
 
-	// Code says why the run was cancelled, lost or interrupted. Read it with Ending.
+	// Code says why the run was cancelled, lost or interrupted.
 	Code Ending `json:"code,omitempty"`
+	// Failure is set if FailReason names a rule of failsWhen.
+	Failure RuleFailure `json:"failure,omitzero"`
 	// SeenToEnd is set if the cluster granted the run, and the run's own node has seen that the run is over. If that
 	// node ended the run, it saw all the run's processes end. Other nodes may then start a retry.
 	SeenToEnd bool `json:"seen,omitempty"`
@@ -62,8 +64,7 @@ type Run struct {
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
 
-	// OutOfMemory is set if the run failed after the kernel killed one of its processes. Read it with
-	// FailedOutOfMemory.
+	// OutOfMemory is set if the run failed after the kernel killed one of its processes.
 	OutOfMemory bool `json:"out_of_memory,omitempty"`
 
 	// Lines is how many lines of output were captured; see Printed.
@@ -221,8 +222,10 @@ type Missed struct {
 	// HostJob and EntryID are as in Run.
 	HostJob bool   `json:"host_job,omitempty"`
 	EntryID string `json:"entry,omitempty"`
-	// Manual is set if a manual start was refused. Firing is then the time of the request. Read it with IsManual.
+	// Manual is set if a manual start was refused. Firing is then the time of the request.
 	Manual bool `json:"manual,omitempty"`
+	// Doubt is set if the firing may have run nevertheless, other than in a state that was lost.
+	Doubt Doubt `json:"doubt,omitempty"`
 
 	// First and Count are set if the record covers several firings that were missed for the same reason. Firing is then
 	// the newest of these firings.
@@ -232,9 +235,20 @@ type Missed struct {
 	Unreported bool `json:"unreported,omitempty"` // as in Run
 }
 
+// Doubt says why a missed firing may have run. The values are stored.
+type Doubt string
+
+// The doubts.
+const (
+	OutOfReach Doubt = "out-of-reach" // an unreachable node may have run it without a majority
+	Moved      Doubt = "moved"        // the job has moved to a different chain, which may have run it
+)
+
+const missedReportPrefix = "missed "
+
 // ReportKey identifies the record for DB.Reported. Runs are identified by their IDs instead.
 func (x *Missed) ReportKey() string {
-	return "missed " + x.Job + x.Firing.UTC().Format(" "+time.RFC3339)
+	return missedReportPrefix + x.Job + x.Firing.UTC().Format(" "+time.RFC3339)
 }
 
 // Oldest returns the oldest of the firings.
@@ -253,7 +267,7 @@ func (x *Missed) has(run *Run) bool {
 	if !x.Covers(run.Firing) || run.Firing.IsZero() {
 		return false
 	}
-	anyNodeCounts := x.ForWholeCluster() && !run.HostJob
+	anyNodeCounts := x.Once && !run.HostJob
 	return anyNodeCounts || x.Node == run.Node
 }
 

@@ -38,12 +38,12 @@ type RunValues struct {
 	Missing   string `json:"missing,omitempty"`
 }
 
-// RecordedValues returns Values, also for a record from an older version. The result is never nil.
+// RecordedValues returns Values. The result is never nil.
 func (r *Run) RecordedValues() *RunValues {
 	if r.Values != nil {
 		return r.Values
 	}
-	return &RunValues{Unknown: namesInNotes(r.Notes)}
+	return new(RunValues)
 }
 
 // IsEmpty reports whether there is nothing to record. v may be nil.

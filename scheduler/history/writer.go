@@ -262,7 +262,7 @@ func (w *writer) finishCommit(b *batch, err error) {
 	}
 	if w.recovered != nil {
 		w.recovered = nil
-		removeLegacyLogs(w.cfg.Path)
+		removeOldLogs(w.cfg.Path)
 	}
 	w.committedAt = time.Now()
 	w.syncedAt, w.syncedNumber = w.committedAt, b.progress.Number

@@ -62,7 +62,7 @@ func (w *writer) load(tx *bolt.Tx) (_ *batch, err error) {
 	return b, nil
 }
 
-// replay writes the logs of the previous agent to the database, and converts the data of old versions. Each transaction
+// replay writes the logs of the previous agent to the database, and runs the migrations. Each transaction
 // repeats this until one has been committed.
 func (w *writer) replay(tx *bolt.Tx) error {
 	if w.recovered == nil {
@@ -71,15 +71,15 @@ func (w *writer) replay(tx *bolt.Tx) error {
 	if err := prepare(tx); err != nil {
 		return err
 	}
-	return cmp.Or(replayCopies(tx, w.cfg.Path), w.recovered.write(tx), importLegacy(tx))
+	return cmp.Or(replayCopies(tx, w.cfg.Path), w.recovered.write(tx), migrate(tx, w.cfg.Now()))
 }
 
 // openWithoutCommit puts the log into use on a full disk, and locks out older versions. It commits only the header,
 // which fits into the pages that earlier commits have freed; see storeLast.
 func (w *writer) openWithoutCommit() {
 	h := header{format: formatInUse, wal: w.recovered.id, walSequence: w.recovered.committed, walReserved: w.reserved}
-	// The next agent would not convert the data of an old version again if it found entries in the log.
-	startsLog := h.wal == "" && w.wal.file != nil && w.memory.LocalKV.Legacy() == nil
+	// The next agent would not repeat importProgress if it found entries in the log.
+	startsLog := h.wal == "" && w.wal.file != nil && w.memory.LocalKV.Get(UnfinishedValue) == nil
 	if startsLog {
 		h.wal, h.walSequence = w.wal.id, 0
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // Trigger says why a run was started.
@@ -72,6 +73,7 @@ type Decided struct {
 	Reason  string // human-readable
 	Owner   string // node that runs it, as far as known
 	Node    string // the node that decided; "" for this node
+	Doubt   history.Doubt
 }
 
 // DecisionOn returns a decision on a run, without an outcome.
@@ -89,6 +91,13 @@ func DecisionOn(r core.Run) Decided {
 // With returns the decision with an outcome.
 func (v Decided) With(outcome, code, reason string) Decided {
 	return v.Because(outcome, explained(code, reason))
+}
+
+// OutOfReach returns the decision on a missed firing that an unreachable node may have run.
+func (v Decided) OutOfReach() Decided {
+	v.Reason += OutOfReachText
+	v.Doubt = history.OutOfReach
+	return v
 }
 
 // Because returns the decision with an outcome that the election explains.

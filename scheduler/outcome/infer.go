@@ -42,7 +42,7 @@ func inferRun(in *Input) Record {
 		return Record{Record: history.Record{Run: run}}
 	}
 	run.FinishedAt = in.Agent.Now
-	if in.lane() == core.Shared && !in.HolderIsLegacy {
+	if in.lane() == core.Shared {
 		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from the holder.
 	}
 	return Record{Record: history.Record{Run: run}, Report: true}
@@ -85,7 +85,7 @@ func (in *Input) inferredRun() *history.Run {
 	run.Inferred = true
 	run.Uses, run.OutputFile = nil, ""
 	run.Outcome, run.FailReason = in.inferredResult(run)
-	run.Code, run.SeenToEnd = "", false
+	run.Code, run.Failure, run.SeenToEnd = "", history.RuleFailure{}, false
 	if run.Outcome == history.Lost || run.Outcome == history.Cancelled {
 		run.Code = history.Unobserved
 	}

@@ -19,9 +19,6 @@ type Input struct {
 	// HolderAnswers is set if the agent that received the grant is reachable. NodeAnswers is set if any agent with
 	// the same node name is reachable.
 	HolderAnswers, NodeAnswers bool
-	// HolderIsLegacy is set if a version before 0.3 started the run. The outcome was then derived from the run's
-	// record.
-	HolderIsLegacy bool
 
 	// NewID is the ID to use if a new run record is created.
 	NewID string
@@ -93,6 +90,10 @@ func (in *Input) wasHeldHere() bool { return in.Holder == in.Agent.Holder }
 // jobHasMoved reports whether the outcome is from a chain that its job has left.
 func (in *Input) jobHasMoved() bool {
 	return in.Job.isConfigured() && in.Job.Chain != core.Name(in.Chain)
+}
+
+func (in *Input) jobRunsInOtherChain() bool {
+	return in.jobHasMoved() && in.Job.Enabled && !in.Job.Retired
 }
 
 // decision returns the firings of the outcome as a decision that has no result yet.

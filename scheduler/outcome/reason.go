@@ -17,7 +17,6 @@ const (
 	RunningText    = "the job is still running and concurrencyPolicy is Forbid"
 	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
 	FencedText     = "it is not known whether this firing has run, because the job's stored state was lost or did not exist yet"
-	MovedText      = "it was pending when the job was moved to another chain, which may have run it"
 	PausedText     = "the job was paused when it was due"
 	BlockedText    = "a job before it did not succeed"
 	OutOfReachText = "; a node that is out of reach may have run it"
@@ -110,8 +109,8 @@ func (in *Input) whyChanged() election.Decision {
 		return explained(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir")
 	case job.isConfigured() && job.DisabledReason != "":
 		return explained(CodeDisabled, job.DisabledReason)
-	case in.jobHasMoved() && job.Enabled && !job.Retired:
-		return explained(CodeRemoved, MovedText)
+	case in.jobRunsInOtherChain():
+		return explained(CodeRemoved, "it was pending when the job was moved to another chain, which may have run it")
 	case job.isConfigured() && job.Enabled && in.Count == 0:
 		return explained(CodeRemoved, "its schedule or its chain was changed before an agent could run it")
 	}

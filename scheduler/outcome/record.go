@@ -22,7 +22,7 @@ type Record struct {
 // Miss returns the record of firings that did not run.
 func Miss(job Job, by Agent, v Decided) Record {
 	m := &history.Missed{
-		Job: job.Name, Firing: v.Firing, At: by.Now, Code: v.Code, Reason: v.Reason,
+		Job: job.Name, Firing: v.Firing, At: by.Now, Code: v.Code, Reason: v.Reason, Doubt: v.Doubt,
 		Node: by.Node, HostJob: job.HostJob, EntryID: job.EntryID, Once: job.NodeFilter == "",
 	}
 	if !v.First.Equal(v.Firing) {

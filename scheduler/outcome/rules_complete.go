@@ -39,7 +39,6 @@ var completeRules = []struct {
 	{"complete-replaced", leavesNoRecord, Release, nothing},
 	{"complete-being-cancelled", cancelIsUnexplained, Wait, nothing},
 	{"complete-on-its-way", recordMayArrive, Wait, nothing},
-	{"complete-replaced-unmarked", wasReplacedWithoutMark, Write, annotateReplaced},
 }
 
 // Complete applies the completeRules to an outcome that was published some time ago. If none applies, the record of its
@@ -75,7 +74,7 @@ func AwaitsRecord(o core.Outcome, by Agent) bool {
 func endIsRecorded(p pending) bool {
 	switch known := p.Known.Attempt; {
 	case known == nil:
-		return p.HolderIsLegacy || (p.RequestedAt == 0 && p.Known.hasDroppedRunOf(p.Firing.UTC()))
+		return p.RequestedAt == 0 && p.Known.hasDroppedRunOf(p.Firing.UTC())
 	case known.Outcome == history.Lost:
 		return p.Result == core.Lost
 	default:
@@ -99,10 +98,4 @@ func cancelIsUnexplained(p pending) bool {
 func recordMayArrive(p pending) bool {
 	authorMayBeAlive := !p.wasGranted() || (p.HolderAnswers && !p.wasHeldHere())
 	return authorMayBeAlive && p.waited < RecordWait
-}
-
-// wasReplacedWithoutMark detects a run that version 0.4 replaced. That version neither marks such a run in the state
-// nor writes an annotation.
-func wasReplacedWithoutMark(p pending) bool {
-	return p.Result == core.Cancelled && p.Job.Replaces && p.Known.Attempt == nil
 }

@@ -134,8 +134,12 @@ func recordMiss(in *Input) Record {
 	cause := in.ownCause()
 	why := in.whyMissed(cause)
 	leftToOthers := cause == core.Down || cause == core.Late || why.Code == election.CodeStopping
-	if in.Job.MayRunUnseen && leftToOthers {
-		why.Reason += OutOfReachText
+	v := in.decision().Because(DecidedMissed, why)
+	switch {
+	case in.Job.MayRunUnseen && leftToOthers:
+		v = v.OutOfReach()
+	case cause == core.Changed && why.Code == CodeRemoved && in.jobRunsInOtherChain():
+		v.Doubt = history.Moved
 	}
-	return Miss(in.Job, in.Agent, in.decision().Because(DecidedMissed, why))
+	return Miss(in.Job, in.Agent, v)
 }

@@ -60,7 +60,7 @@ type session struct {
 func (m *machine) Connect(cfg *lease.Config) {
 	c := &session{on: m, s: &m.store}
 	c.Records = &lease.Records{KV: c, Identity: cfg.Identity, Log: cfg.Logger, Reboot: "reboot",
-		LegacyKeys: lease.LegacyKeys{Claims: "claims/", Running: "running/", Floor: "floor"}}
+		OldClaims: "claims/", OldRunning: "running/", Floor: "floor"}
 	c.Buckets = lease.NewBuckets(c.Records, "state/")
 	_ = cfg.Store.Close() // it has not connected
 	cfg.Store, cfg.Clock = c, func() time.Duration { return time.Since(m.began) }

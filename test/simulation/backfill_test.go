@@ -8,6 +8,21 @@ import (
 
 // These checks make sure that a backfill never displaces a current firing.
 
+var backfillScenario = scenario{name: "quiet, mixed jobs, backfills", store: gossip, size: 3, mixed: true, quiet: true, only: (*world).backfill}
+
+// backfill keeps running past firings of first jobs, on any node, while the other scenarios have their faults.
+func (w *world) backfill() {
+	for at := faultsFrom; at < faultsTo; at += 500 + w.upTo(2500) {
+		w.at(at, func() {
+			c, n := &w.chains[w.rand.IntN(len(w.chains))], w.member()
+			if first := c.jobs[0]; !first.pinned {
+				past := every(c.periods[0]).Prev(n.now() - 20_000 - w.upTo(30_000))
+				n.submit(core.Request{Action: core.Backfill, Job: first.Name, Firing: past, Again: true})
+			}
+		})
+	}
+}
+
 func (w *world) isBackfill(request uint64) bool {
 	q := w.requests[request]
 	return q != nil && q.Action == core.Backfill

@@ -88,7 +88,7 @@ var scenarios = append(withVariants([]scenario{
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
 }), slices.Concat(poolScenarios, workerScenarios, readinessScenarios, confinedScenarios, valueScenarios, delayScenarios, nodeLimitScenarios,
-	[]scenario{halfConnectedScenario})...)
+	[]scenario{halfConnectedScenario, backfillScenario})...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {

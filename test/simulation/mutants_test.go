@@ -77,7 +77,7 @@ var mutants = []mutant{
 	{"fenceExemption", "return 0", "gossip, disks lost during the wait"},
 	{"acceptRecordedEnd", "return", halfConnectedScenario.name},
 	{"acceptRelease", "return", halfConnectedScenario.name},
-	{"isHeldUpByPastFiring", "return false", mixed},
+	{"isHeldUpByPastFiring", "return false", backfillScenario.name},
 	{"isOf", "return true", halfConnectedScenario.name},
 	{"waitsForOtherNodes", "return false", "quiet, pool, drains"},
 	{"retryQueue", "return p.in.Alternates[w.Job].Nodes, nil", "store, pool, a node stays cut off"},

@@ -67,7 +67,7 @@ func (j dayJob) runs(t *testing.T, host string, now time.Time) (runs []history.R
 		if j.failure != "" && now.Sub(at) < 2*time.Hour {
 			run.Outcome = history.Failure
 			run.ExitCode = new(7)
-			run.FailReason = "failsWhen=nonzeroReturn and retcode=7"
+			run.FailReason, run.Failure.Rule = "failsWhen=nonzeroReturn and retcode=7", history.FailsNonzeroReturn
 		}
 		runs = append(runs, run)
 	}

@@ -50,7 +50,7 @@ func nightlyRuns(night int, now time.Time) (records []history.Record) {
 			if i == 0 && job.failsEvery > 0 && night%job.failsEvery == 0 {
 				run.Outcome = history.Failure
 				run.ExitCode = new(2)
-				run.FailReason = "failsWhen=nonzeroReturn and retcode=2"
+				run.FailReason, run.Failure.Rule = "failsWhen=nonzeroReturn and retcode=2", history.FailsNonzeroReturn
 			}
 			records = append(records, history.Record{Run: run})
 		}

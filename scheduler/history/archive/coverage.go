@@ -189,7 +189,6 @@ func (a *Archive) load(t *txn) error {
 	for _, gap := range stored {
 		a.gaps.set(gap, time.Time{})
 	}
-	a.addLegacyGap(t)
 	return nil
 }
 

@@ -26,6 +26,8 @@ type file struct {
 
 	writing sync.Mutex
 	changed map[bucketKey]bool // the keys written while shrink copies the file; guarded by writing
+	// isMigrated is set before openFile returns.
+	isMigrated bool
 
 	swap sync.RWMutex // locked to replace db
 	db   *boltfile.File
@@ -60,6 +62,9 @@ func openFile(path string, began time.Time, now func() time.Time, load func(*txn
 		sequence := max(log.Sequence(), nanos(now())/1000)
 		return cmp.Or(log.SetSequence(sequence), load(t))
 	})
+	if err == nil {
+		err = f.migrate()
+	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -79,6 +84,9 @@ func (f *file) update(do func(*txn) error) error {
 		t.changed = f.changed
 		err := do(t)
 		t.setTime(keyAlive, f.now())
+		if f.isMigrated {
+			t.markMigrated()
+		}
 		return err
 	})
 }

@@ -35,13 +35,14 @@ var fillPercent = [len(bucketNames)]float64{0.5, 1, 0.6, 0.65, 0.7, 0.6}
 
 // The keys in bucketMeta.
 var (
-	keyFormat = []byte("format")
-	keyID     = []byte("id")     // identifies this archive, and thus the numbering of bucketLog
-	keyBegan  = []byte("began")  // since when records were kept, here or by a node whose records were copied
-	keyPruned = []byte("pruned") // up to when the records of all jobs were pruned
-	keyAlive  = []byte("alive")  // the last write
-	keyGaps   = []byte("gaps")
-	keyPeer   = []byte("peer ") // followed by a node name: how far its log was read
+	keyFormat   = []byte("format")
+	keyID       = []byte("id")     // identifies this archive, and thus the numbering of bucketLog
+	keyBegan    = []byte("began")  // since when records were kept, here or by a node whose records were copied
+	keyPruned   = []byte("pruned") // up to when the records of all jobs were pruned
+	keyAlive    = []byte("alive")  // the last write
+	keyGaps     = []byte("gaps")
+	keyMigrated = []byte("migrated")
+	keyPeer     = []byte("peer ") // followed by a node name: how far its log was read
 )
 
 // series identifies a group of records that are equal in all fields that a query can filter by, except the time.
@@ -163,11 +164,16 @@ func amountOf(r history.Record) int64 {
 // phrases are common parts of records. Each is stored as one control character, which halves the size of a record.
 // Encoded JSON never contains control characters. The order of this list is part of the file format.
 var phrases = []string{
-	`{"run":{"id":"`, `","job":"`, `","firing":"20`, `","trigger":"schedule","attempt":1`, `,"node":"`,
-	`","outcome":"success","exit_code":0,"started":"20`, `","outcome":"failure","exit_code":`, `,"started":"20`,
+	`{"run":{"id":"`, `","job":"`, `","firing":"20`, scheduledPhrase, `,"node":"`,
+	successPhrase, `","outcome":"failure","exit_code":`, `,"started":"20`,
 	`","finished":"20`, `","fail_reason":"`, `,"user_cpu":`, `,"system_cpu":`, `,"max_rss":`, `","trigger":"`,
 	`","attempt":`, `{"missed":{"job":"`, `","at":"20`, `","code":"`, `","reason":"`, `{"note":{"id":"`, `","kind":"`,
 }
+
+const (
+	scheduledPhrase = `","trigger":"schedule","attempt":1`
+	successPhrase   = `","outcome":"success","exit_code":0,"started":"20`
+)
 
 // pack encodes a record with marshal, and replaces each of the phrases with its code.
 func pack(r history.Record) ([]byte, error) {

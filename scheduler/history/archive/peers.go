@@ -27,7 +27,7 @@ type Request struct {
 	Cursor cursor   `json:"cursor,omitzero"`
 	Want   []uint64 `json:"want,omitempty"`  // asks for the records with these numbers
 	Marks  *string  `json:"marks,omitempty"` // asks for the coverage of the jobs whose names sort after this name
-	Room   int      `json:"room,omitempty"`  // replaces maxReply if it is smaller; versions before 0.8 ignore it
+	Room   int      `json:"room,omitempty"`  // replaces maxReply if it is smaller
 }
 
 // cursor is a place in the log of an archive.
@@ -304,6 +304,9 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList, roo
 		done := slices.Index(want, r.Cursor.After)
 		if done < 0 {
 			return received, errMalformed
+		}
+		for _, record := range r.Records {
+			record.MigrateFromPeer()
 		}
 		_, err = p.store(r.Records)
 		want = want[done+1:]

@@ -123,6 +123,7 @@ func readSnapshot(r io.Reader, use func([]history.Record) error) (*trailer, erro
 		default:
 			return line.End, use(records)
 		}
+		line.Migrate()
 		records = append(records, line.Record)
 		size += len(lines.Bytes())
 		if len(records) == chunk || size > 1<<20 {

@@ -16,12 +16,10 @@ type message struct {
 	// Marks says up to which number the sender has the changes of each replica. The reply contains the later changes.
 	Marks  map[string]uint64      `json:"marks,omitempty"`
 	Pauses []history.ClusterPause `json:"pauses,omitempty"`
-	// Room limits the changes in the reply to Marks. Versions before 0.8 neither send nor read it.
-	Room batchSize `json:"room,omitempty"`
-	// Silences are ignored by versions before 0.7.
-	Silences []history.Silence `json:"silences,omitempty"`
-	// Planned is ignored by versions before 0.10.
-	Planned []history.PlannedPeriod `json:"planned,omitempty"`
+	// Room limits the changes in the reply to Marks.
+	Room     batchSize               `json:"room,omitempty"`
+	Silences []history.Silence       `json:"silences,omitempty"`
+	Planned  []history.PlannedPeriod `json:"planned,omitempty"`
 	// Seen is the sender's information about itself.
 	Seen *history.Seen `json:"seen,omitempty"`
 	// Output asks for the output of a run.

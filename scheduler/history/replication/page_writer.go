@@ -172,7 +172,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	space := min(wholePage, b.PageLimit()-size(m))
 	m.Missing = newestRanges(missing, space/8)
 	m.Orphans = w.openOrphans(whole, space/3)
-	m.Seen = shortened(w.cfg.Seen(), space/4)
+	m.Seen = w.cfg.Seen()
 	rest, err := json.Marshal(m)
 	if err != nil {
 		return 0
@@ -187,9 +187,6 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		changes := w.part(wanted{Range: news}, limit, b.PageLimit()/4)
 		if size(changes.Running) > listLimit {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
-		}
-		if whole {
-			changes = forLegacyReaders(changes)
 		}
 		return changes, limit <= 0
 	})

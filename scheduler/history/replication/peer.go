@@ -24,7 +24,6 @@ type peer struct {
 	needsFetch atomic.Bool   // ask for what this node lacks
 	known      atomic.Bool   // all of the peer's records have been received
 	acked      atomic.Uint64 // up to which number the peer has this node's changes
-	silent     atomic.Bool   // a request has returned ErrSilent
 
 	follows   map[string]uint64 // the newest ExcerptQuery.From of a confined worker; guarded by Replicator.mu
 	positions map[string]uint64 // this node's next ExcerptQuery.From; used only by exchange
@@ -83,9 +82,6 @@ func (r *Replicator) exchange(p *peer) {
 			return
 		}
 		err := r.update(r.ctx, p, other)
-		if errors.Is(err, ErrSilent) {
-			p.silent.Store(true)
-		}
 		var hurry <-chan struct{}
 		if err == nil {
 			pause = pushGap
@@ -240,7 +236,7 @@ func (r *Replicator) Flush(ctx context.Context) {
 	behind := func(other Peer) bool {
 		p := r.peer(other.Process)
 		p.notify()
-		return p != nil && !p.silent.Load() && p.acked.Load() < newest
+		return p != nil && p.acked.Load() < newest
 	}
 	for slices.ContainsFunc(r.trusted(), behind) {
 		select {

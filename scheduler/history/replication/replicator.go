@@ -278,7 +278,7 @@ func (r *Replicator) expire() {
 func (r *Replicator) Synced() bool {
 	behind := slices.ContainsFunc(r.trusted(), func(other Peer) bool {
 		p := r.peer(other.Process) // begins the exchange if Met was not called
-		return p == nil || !p.known.Load() && !p.silent.Load()
+		return p == nil || !p.known.Load()
 	})
 	board, read := r.page.target()
 	return !behind && (board == nil || read)

@@ -68,15 +68,14 @@ func TestPauseWhileAway(t *testing.T) {
 }
 
 // A starting node knows when the records of a reachable node are missing. It does not wait for a node that
-// is away, or that shares nothing.
+// is away.
 func TestSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newNetwork(t, "a", "slow", "away", "old")
-		slow, away, old := net.nodes[1], net.nodes[2], net.nodes[3]
+		net := newNetwork(t, "a", "slow", "away")
+		slow, away := net.nodes[1], net.nodes[2]
 		net.set(away, true)
 		net.mu.Lock()
 		slow.answers = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
-		old.answers = func(context.Context) error { return ErrSilent }
 		net.mu.Unlock()
 		d := net.start(t, "d")
 		wait(time.Second)

@@ -92,7 +92,7 @@ func newestRanges(missing map[string][]history.Range, limit int) map[string][]hi
 // state returns what nodes compare besides their records, within maxState.
 func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, []history.PlannedPeriod, *history.Seen) {
 	pauses, silences, planned := r.pauses.withDecisions(maxState)
-	return pauses, silences, planned, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences)-size(planned))
+	return pauses, silences, planned, r.cfg.Seen()
 }
 
 // stateLimit returns the size of the messages or pages that must have room for the pauses and silences.

@@ -31,14 +31,6 @@ func (n *node) addActive(count int) {
 func TestMessagesFit(t *testing.T) {
 	for name, fill := range map[string]func(*node){
 		"pauses": func(n *node) { n.addResumed(10_000) },
-		"owed firings": func(n *node) {
-			n.net.mu.Lock()
-			defer n.net.mu.Unlock()
-			n.seen.Legacy = &history.Legacy{Until: time.Now(), Jobs: slices.Repeat([]uint64{1 << 63}, 10_000)}
-			for _, job := range names("waiting-", 10_000) {
-				n.seen.Legacy.Owed = append(n.seen.Legacy.Owed, history.Owed{Job: job, Schedule: 1 << 60, Spans: make([]history.Span, 1)})
-			}
-		},
 		"escaped output": func(n *node) {
 			for _, id := range names("binary-", 15) {
 				n.db.AddRun(history.Run{ID: id, Job: id, FinishedAt: time.Now(), Outcome: history.Failure,
@@ -191,13 +183,6 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 			n.db.AddRun(r)
 		}
 	}
-	seen := func(s history.Seen) func(*node) {
-		return func(n *node) {
-			n.net.mu.Lock()
-			defer n.net.mu.Unlock()
-			n.seen = s
-		}
-	}
 	pause := func(p history.Pause) func(*node) {
 		p.Since = now.Add(time.Minute)
 		return func(n *node) { n.db.Pauses.SetEverywhere(p, false) }
@@ -232,7 +217,6 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 			func(db *history.DB) bool { _, paused := db.Pause("odd"); return paused },
 		},
 		"name in a pause": {pause(history.Pause{Job: huge[:300]}), nil},
-		"owed firings":    {seen(history.Seen{Legacy: &history.Legacy{Owed: []history.Owed{{Job: "odd", Spans: make([]history.Span, 15_000)}}}}), nil},
 	} {
 		for backend, page := range map[string]int{"gossip": 0, "etcd": 256 << 10, "kubernetes": 12 << 10} {
 			t.Run(name+"/"+backend, func(t *testing.T) {

@@ -530,6 +530,7 @@
  * @property {Instant} at
  * @property {string} code
  * @property {string} reason
+ * @property {boolean} [may_have_run]
  * @property {string} [node]
  * @property {Instant} [first]
  * @property {number} [count]
@@ -982,6 +983,7 @@
  * @property {Array<string>} [after]
  * @property {"waiting"|"running"|"succeeded"|"retrying"|"failed"|"blocked"|"missed"|"unknown"|"lost"|"skipped"} [state]
  * @property {boolean} [approval]
+ * @property {boolean} [needs_approval]
  * @property {Array<Instant>} [awaiting]
  * @property {string} [node]
  * @property {Instant} [started_at]

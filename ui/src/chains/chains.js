@@ -17,7 +17,7 @@ const looks = {
 };
 
 /** @param {Step} step */
-export const needsApproval = (step) => step.state === 'waiting' && step.reason === 'it waits for an approval';
+export const needsApproval = (step) => step.needs_approval === true;
 
 /** Whether a step waits for its next poll. @param {Step} step */
 export const isPolling = (step) => step.state === 'waiting' && step.run?.outcome === 'not-yet';

@@ -13,7 +13,6 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // oldClaims returns the claims that a version before 0.3 writes: a floor, and a watermark for each instant.
@@ -70,17 +69,15 @@ func TestFenceAndFloor(t *testing.T) {
 	check("the leader after that", b, &hold, 230, 210, oldClaims(230))
 }
 
-func TestTidyRemovesOldRunningMarks(t *testing.T) {
+func TestLeaderRemovesOldRunningMarks(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	r.edit(t, func(l *coordination.Lease) {
 		annotate(l, runningKeys+"dead", `{"instance":"dead","jobs":["a"],"written":1000}`)
-		annotate(l, runningKeys+"alive", `{"instance":"alive","jobs":["a"],"written":9000}`)
 	})
 	a := r.connect(t, "node-a", longTimes)
 	hold := a.acquire()
 	a.put(&hold, "job", "1")
-	testutil.Must(t, a.Tidy(a.ctx(), hold, time.Unix(9001, 0)))
-	if got := keysOf(r.stored(t), runningKeys); !slices.Equal(got, []string{runningKeys + "alive", statesKey}) {
+	if got := keysOf(r.stored(t), runningKeys); !slices.Equal(got, []string{statesKey}) {
 		t.Errorf("the annotations are %q", got)
 	}
 }

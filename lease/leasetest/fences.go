@@ -22,7 +22,7 @@ func RunFences(t *testing.T, s *Setup, records func(lease.Store) *lease.Records)
 		testutil.Must(t, err)
 	}
 	for i := range 70 { // more than one transaction removes
-		must(r.KV.Commit(c.ctx(), nil, []lease.KeyWrite{{Key: fmt.Sprintf("%s20200101T000000.%09dZ/0", r.Claims, i), Value: []byte("{}")}}))
+		must(r.KV.Commit(c.ctx(), nil, []lease.KeyWrite{{Key: fmt.Sprintf("%s20200101T000000.%09dZ/0", r.OldClaims, i), Value: []byte("{}")}}))
 	}
 	hold := c.acquire()
 	fence := func() (at time.Time) {
@@ -37,17 +37,16 @@ func RunFences(t *testing.T, s *Setup, records func(lease.Store) *lease.Records)
 	if at := fence(); !at.Equal(claimed) {
 		t.Errorf("the fence is at %v, want %v", at, claimed)
 	}
-	must(nil, c.Tidy(c.ctx(), hold, time.Now().Add(time.Hour)))
-	left, err := r.KV.Keys(c.ctx(), r.Claims)
+	left, err := r.KV.Keys(c.ctx(), r.OldClaims)
 	testutil.Must(t, err)
 	if len(left) > 0 {
-		t.Errorf("after Tidy, %d claims are left, want none", len(left))
+		t.Errorf("after a write, %d claims are left, want none", len(left))
 	}
 	if at := fence(); !at.Equal(claimed) {
-		t.Errorf("after Tidy, the fence is at %v, want %v", at, claimed)
+		t.Errorf("after a write, the fence is at %v, want %v", at, claimed)
 	}
 	lost := time.Now().Truncate(time.Millisecond)
-	states := strings.Replace(r.Claims, "claims/", "state/", 1)
+	states := strings.Replace(r.OldClaims, "claims/", "state/", 1)
 	must(r.KV.Commit(c.ctx(), nil, []lease.KeyWrite{{Key: states + "head"}, {Key: states + "00"}}))
 	if at := fence(); at.Before(lost) {
 		t.Errorf("after a loss at %v, the fence is at %v", lost, at)

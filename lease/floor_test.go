@@ -18,10 +18,10 @@ func (m *memory) put(key, value string) {
 func (m *memory) floor() core.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return parseLegacyTime(string(m.records["floor"].data))
+	return parseFloor(string(m.records["floor"].data))
 }
 
-func oldNow() string { return time.Now().UTC().Format(legacyTimeLayout) }
+func oldNow() string { return time.Now().UTC().Format(floorLayout) }
 
 // The fence is the newest instant that an old version has claimed. Only the leader moves the floor.
 func TestFenceAndFloor(t *testing.T) {
@@ -52,7 +52,6 @@ func TestFenceAndFloor(t *testing.T) {
 		world.put("claims/"+oldNow()+"/3", "{}")
 		world.put("running/old", "{}")
 		lead("after an old leader", claimed, time.Second)
-		lead("until the old keys are removed", claimed, legacyRetention+2*maintenanceInterval)
 		if left := append(world.list("claims/"), world.list("running/")...); len(left) > 0 {
 			t.Errorf("old keys are left: %v", left)
 		}

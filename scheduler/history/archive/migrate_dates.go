@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Voters with version 0.5 accept any date from a confined worker. Such records may be in the file or in a snapshot, or
-// arrive from a voter that has not been upgraded. They would never expire.
+// Voters with version 0.5 accepted any date from a confined worker. Such records may be in the file or in a snapshot, and
+// would never expire. The pruner converts them, because that needs the present time from the records of other nodes.
 
 // misdatedAnnotationsKept is how many misdated annotations of one series get a new date. Further ones are removed,
 // because they would displace the runs of all jobs until they expire.

@@ -26,9 +26,9 @@ func readIfExists(path string) ([]byte, error) {
 	return text, err
 }
 
-// removeLegacyLogs deletes both logs once their content is in the database. Errors do not matter, because the next
+// removeOldLogs deletes both logs once their content is in the database. Errors do not matter, because the next
 // agent ignores outdated logs.
-func removeLegacyLogs(path string) {
+func removeOldLogs(path string) {
 	_ = os.Remove(startedLogPath(path))
 	_ = os.Remove(copyLogPath(path))
 }
@@ -82,9 +82,10 @@ func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 			continue
 		}
 		if _, known := h.LocalKV.byName[logged.Name]; logged.Name != "" && !known {
-			h.LocalKV.set(logged.Name, logged.Value)
+			h.LocalKV.set(logged.Name, withCancelCode(logged.Value))
 		}
 		run := logged.Run
+		run.migrate()
 		hasSameID := func(k *record[Run]) bool { return k.value.ID == run.ID }
 		switch {
 		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), hasSameID):

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"encoding/json"
 	"path/filepath"
 	"testing"
 	"time"
@@ -10,15 +11,23 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// oldProgress is what version 0.2.0 keeps in bucketCluster about its progress, and oldLegacy what it means.
+// oldProgress is what version 0.2.0 keeps in bucketCluster about its progress, and oldUnfinished what it means.
 var oldProgress = map[string]string{
 	"j":       `[7,9]`,
 	"s":       `[{"node":"b"}]`,
 	"wbackup": `{"job":"backup","schedule":7,"spans":[{"first":"2031-03-01T11:00:00Z","last":"2031-03-01T12:00:00Z"}]}`,
 }
 
-func oldLegacy(until time.Time) *Legacy {
-	return &Legacy{Until: until, End: until, Jobs: []uint64{7, 9}, Owed: []Owed{{"backup", 7, []Span{{epoch.Add(-time.Hour), epoch}}}}}
+func oldUnfinished(until time.Time) *Unfinished {
+	return &Unfinished{Until: until, Jobs: []uint64{7, 9}, Owed: []Owed{{"backup", 7, []Span{{epoch.Add(-time.Hour), epoch}}}}}
+}
+
+func unfinishedIn(t *testing.T, h *DB) (u *Unfinished) {
+	t.Helper()
+	if text := h.LocalKV.Get(UnfinishedValue); text != nil {
+		must(t, json.Unmarshal(text, &u))
+	}
+	return u
 }
 
 // useAsOldVersion writes to a file as version 0.2.0 does. It must find no progress of an earlier time.
@@ -54,7 +63,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 		useAsOldVersion(t, path, until)
 		for range 2 {
 			f = openNode(t, path, "a")
-			assert.Equal(t, oldLegacy(until), f.LocalKV.Legacy(), "upgrade %d: progress of the old version", round)
+			assert.Equal(t, oldUnfinished(until), unfinishedIn(t, f), "upgrade %d: progress of the old version", round)
 			assert.Nil(t, f.LocalKV.All()["state"], "upgrade %d: outdated state", round)
 			assert.Len(t, f.Runs("j"), 1, "upgrade %d: runs", round)
 			must(t, f.Close())
@@ -63,11 +72,11 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 		if round == 0 {
 			continue // the downgrade comes before the import has ended
 		}
-		f.LocalKV.DropLegacy()
+		f.LocalKV.Set(UnfinishedValue, nil)
 		f.LocalKV.Set("state", []byte("new"))
 		for range 2 {
-			if got := f.LocalKV.Legacy(); got != nil {
-				t.Errorf("after DropLegacy: %+v", got)
+			if got := unfinishedIn(t, f); got != nil {
+				t.Errorf("after the scheduler has recorded it: %+v", got)
 			}
 			wantValues(t, f, map[string]string{"state": "new"})
 			must(t, f.Close())

@@ -1,8 +1,0 @@
-package etcd
-
-import "github.com/yacron2/yacron2/lease"
-
-// legacyKeys returns the keys that versions before 0.3 use with a leader record.
-func legacyKeys(record string) lease.LegacyKeys {
-	return lease.LegacyKeys{Claims: record + "/claims/", Running: record + "/running/", Floor: record + "/floor"}
-}
