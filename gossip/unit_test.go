@@ -67,6 +67,22 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+func TestCheckProtocol(t *testing.T) {
+	for release, test := range map[string]struct {
+		hello hello
+		want  error
+	}{
+		"0.4":        {hello{ProtocolMin: 1, ProtocolMax: 1}, errTooOld},
+		"0.9":        {hello{ProtocolMin: 1, ProtocolMax: 2, helloFlags: helloFlags{FetchesSummaries: true}}, errTooOld},
+		"0.10":       {hello{ProtocolMin: 1, ProtocolMax: 2, helloFlags: allHelloFlags}, nil},
+		"this one":   {new(Manager).hello(), nil},
+		"a next one": {hello{ProtocolMin: protocolMax, ProtocolMax: protocolMax + 1}, nil},
+	} {
+		assert.Equal(t, test.want, test.hello.checkProtocol(), "release %s", release)
+	}
+	assert.ErrorContains(t, hello{ProtocolMin: protocolMax + 1, ProtocolMax: protocolMax + 1}.checkProtocol(), "no common protocol version")
+}
+
 func TestHelloWithUnknownFields(t *testing.T) {
 	h, err := readHello(bytes.NewReader(appendFrame[uint16](nil, []byte(`{"protocol_min":1,"protocol_max":4,"instance_id":"`+strings.Repeat("a", 32)+`","clock":"x","more":{"a":[1]}}`))))
 	require.NoError(t, err, "reading a hello with unknown fields")

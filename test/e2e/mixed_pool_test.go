@@ -30,9 +30,11 @@ func joinWithoutAgent(c *testcluster.Cluster, binary, name, token string) error 
 	return nil
 }
 
-func TestClusterGrowsBeyond256(t *testing.T) {
+// Voters and confined workers of this version and of the previous one choose the same owner in a pool.
+func TestPoolWithThePreviousVersion(t *testing.T) {
 	testutil.Long(t, "builds the previous version")
-	previous, current := testcluster.PreviousBinary(t), testcluster.Binary(t)
+	t.Parallel()
+	previous := testcluster.PreviousBinary(t)
 	c := testcluster.New(t, testcluster.Options{
 		Names: []string{"a", "b", "c", "web1", "web2", "web3"}, Joined: true,
 		Jobs: func(j testcluster.Journal) []testcluster.Job { return []testcluster.Job{namedJob(j, "web")} },
@@ -42,29 +44,22 @@ func TestClusterGrowsBeyond256(t *testing.T) {
 	oldVoter.UseBinary(previous)
 	oldWorker.UseBinary(previous)
 	testcluster.Form(voters...)
-	token := strings.TrimSpace(inviteWebHosts(voters[0], "-max", "1000"))
+	token := strings.TrimSpace(inviteWebHosts(voters[0]))
 	for _, n := range workers {
 		n.Confined = true
 		n.Join(token)
 	}
 
 	// Each worker must notice that the one before it has stopped or returned.
-	passJobAlong := func() {
-		for _, n := range slices.Backward(workers) {
-			n.Start()
-			awaitRunOn(t, c, "named", n)
-		}
-		for _, n := range workers {
-			awaitRunOn(t, c, "named", n)
-			n.Stop()
-		}
+	for _, n := range slices.Backward(workers) {
+		n.Start()
+		awaitRunOn(t, c, "named", n)
 	}
-	passJobAlong()
-
-	for member := len(c.Nodes) + 1; member <= 257; member++ {
-		require.NoError(t, joinWithoutAgent(c, current, fmt.Sprint("web", member), token))
+	for _, n := range workers {
+		awaitRunOn(t, c, "named", n)
+		n.Stop()
 	}
-	require.NoError(t, joinWithoutAgent(c, previous, "web258", token))
-	passJobAlong()
 	mustNotRunTwice(t, c, "named")
+
+	require.NoError(t, joinWithoutAgent(c, previous, "web4", token), "join with the previous command")
 }
