@@ -4,10 +4,7 @@ package health
 
 // planningFlag is always true in JSON. Version 0.10 refuses to plan a pause or a silence while the SelfReport of a
 // connected node lacks the flag.
-type planningFlag struct{}
+type planningFlag bool
 
 // MarshalJSON implements json.Marshaler.
 func (planningFlag) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
-
-// UnmarshalJSON ignores the value.
-func (*planningFlag) UnmarshalJSON([]byte) error { return nil }
