@@ -67,7 +67,7 @@ SIM_RUNS    ?= 200
 AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it. The default setups cover each backend and each kind of fault, the longest first.
-CHAOS_SETUP ?= gossip3+finish gossip3+clock gossip3+confined gossip5+spread+join kubernetes+deploy consul+hang \
+CHAOS_SETUP ?= gossip3+finish gossip3+clock gossip3+confined+bystanders gossip5+spread+join kubernetes+deploy consul+hang \
 	gossip3+disk gossip3+edit gossip3 etcd single+full
 # make test-full also runs these.
 CHAOS_MORE  := single+finish etcd+finish consul+finish kubernetes+finish single gossip5+spread gossip3+wipe gossip5+join \

@@ -1,9 +1,11 @@
 package chaos
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
@@ -15,11 +17,40 @@ var confinedNodes = []string{"a1", "a2"}
 // confinedTag selects only the confinedNodes.
 const confinedTag = "web"
 
-// addConfined adds the confinedNodes to a setup.
-func (s *setup) addConfined() {
-	s.Nodes = append(s.Nodes, confinedNodes...)
-	s.Confined = confinedNodes
+// reserveNodes are further confined workers that have only the fleetTag. The voters list only the first three candidates
+// for a job, so the last two of these workers are bystanders until other workers fail.
+var reserveNodes = []string{"a3", "a4", "a5"}
+
+// fleetTag selects all confined workers.
+const fleetTag = "fleet"
+
+// addConfined adds confined workers to a setup.
+func (s *setup) addConfined(names ...string) {
+	s.Nodes = append(s.Nodes, names...)
+	s.Confined = append(s.Confined, names...)
 	s.Joins = true
+}
+
+// tagsOfConfined returns the tags of a confined worker, in the format of "cluster invite".
+func tagsOfConfined(name string) string {
+	if slices.Contains(reserveNodes, name) {
+		return fleetTag
+	}
+	return tag + "," + confinedTag + "," + fleetTag
+}
+
+// awaitBystanders waits until the first confined worker knows its successors, but not the last of the reserveNodes.
+func (r *run) awaitBystanders() {
+	testcluster.EventuallyWithin(r.t, 2*time.Minute, "a worker is a bystander", func() error {
+		view, err := r.cluster.Node(confinedNodes[0]).Cluster()
+		knows := func(name string) bool {
+			return slices.ContainsFunc(view.Peers, func(p api.Peer) bool { return string(p.NodeName) == name })
+		}
+		if err == nil && (!knows(reserveNodes[0]) || knows(reserveNodes[len(reserveNodes)-1])) {
+			err = fmt.Errorf("the peers of %s are %+v", confinedNodes[0], view.Peers)
+		}
+		return err
+	})
 }
 
 // pinToConfined gives jobs of each kind to the confined workers, and their tag to the kinds that they must not get.
@@ -41,7 +72,15 @@ func (s setup) pinToConfined(jobs []job) []job {
 		}
 	}
 
-	pin(confinedTag, confinedNodes, "web-tick", "web-prefer", "pinned-every", "patient", "all", "forbid", "flaky", "needy")
+	if !s.upgrade { // These jobs are due at every beat, so cutAfterGrant leaves their grants unused.
+		jobs = append(jobs,
+			job{Job: spec{Name: "web-forbid", Period: 2 * time.Second, Forbid: true}},
+			job{Job: spec{Name: "web-replace", Period: 2 * time.Second, Replace: true}},
+		)
+		pin(fleetTag, s.Confined, "web-forbid", "web-replace")
+	}
+	pin(fleetTag, s.Confined, "web-tick")
+	pin(confinedTag, confinedNodes, "web-prefer", "pinned-every", "patient", "all", "forbid", "flaky", "needy")
 	pin(confinedTag, confinedNodes, replaceJob, carefulJob, pausedJobs[0])
 	pin(confinedTag, confinedNodes, "pair-1", "pair-2", "paired") // a whole chain
 	pin(confinedTag, confinedNodes, "web-fetch", "web-publish")   // The Leader step makes the PreferLeader job need a majority.
@@ -79,6 +118,18 @@ func (p planner) confinedFaults() []step {
 // cutToOneVoter returns a fault after which that worker has no majority, although one voter still hears it.
 func (p planner) cutToOneVoter() step {
 	return step{fault: judge.Cut, nodes: confinedNodes[:1], spares: p.setup.Trusted(p.shuffled())[0], reset: true}
+}
+
+// cutAfterGrant returns cutToOneVoter just after a firing. The voters store the worker's grants for that firing, but only
+// one of their answers arrives, so the worker cannot use the grants.
+func (p planner) cutAfterGrant() []step {
+	beat, _ := p.setup.beat()
+	cut := p.cutToOneVoter()
+	cut.at = beat + 700*time.Millisecond
+	loseAnswers := step{
+		fault: judge.Cut, nodes: cut.nodes, spares: cut.spares, onlyAnswers: true, at: beat - 300*time.Millisecond, length: 2 * time.Second,
+	}
+	return []step{loseAnswers, cut}
 }
 
 // slowWorker returns faults after which that worker is still connected, but its writes take too long for its grants. The

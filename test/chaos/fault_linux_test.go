@@ -103,7 +103,7 @@ func (r *run) during(s step, inject func() (undo func())) {
 
 // describe returns the evidence of a step's fault, without its times.
 func (r *run) describe(s step) judge.Fault {
-	fault := judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, Delay: s.delay, Moves: movedBy[s.edit]}
+	fault := judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, Delay: s.delay, Spares: s.spares, Moves: movedBy[s.edit]}
 	if s.fault == judge.Cut && r.setup.gossip() {
 		fault.Resets = s.reset && s.delay == 0 && !r.setup.packets
 		for _, l := range r.linksOf(s) {

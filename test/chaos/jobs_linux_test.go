@@ -241,7 +241,7 @@ func (j job) keys(hook object) object {
 
 // jobsFile returns a configuration file with the shared jobs. extra adds one that changes only the job-set ID.
 func (s setup) jobsFile(jobs []job, e *judge.Evidence, hook object, extra bool) string {
-	list := s.pipelineJobs()
+	list := append(s.pipelineJobs(), s.backfilledJobs()...)
 	for _, j := range jobs {
 		if !j.Local {
 			list = append(list, j.keys(hook))

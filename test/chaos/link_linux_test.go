@@ -86,6 +86,8 @@ func (r *run) impair(l *link, s step) {
 		l.Slow(s.delay, 0)
 	case s.reset:
 		l.Cut()
+	case s.onlyAnswers:
+		l.BlockAnswers()
 	default:
 		l.Block()
 	}

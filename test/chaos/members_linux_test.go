@@ -37,7 +37,7 @@ func (r *run) form() {
 	for _, n := range r.cluster.Nodes[1:] {
 		switch {
 		case n.Confined:
-			n.Join(first.Invite(n, "-confined", "-tags", tag+","+confinedTag))
+			n.Join(first.Invite(n, "-confined", "-tags", tagsOfConfined(n.NodeName)))
 		case slices.Contains(r.setup.Workers, n.NodeName):
 			n.Join(first.Invite(n, "-worker"))
 		default:

@@ -120,7 +120,11 @@ func (p planner) longFaults(judged time.Duration) (first, second phase) {
 	failover := p.setup.Failover
 	switch {
 	case p.setup.Confined != nil:
-		return lasting(failover, p.cutToOneVoter()), lasting(failover+judge.SlowLinkDelay, slowWorker()...)
+		first = lasting(failover, p.cutToOneVoter())
+		if !p.setup.upgrade { // The previous version does not give up an unused grant.
+			first = lasting(judge.UnusedGrantLimit, p.cutAfterGrant()...)
+		}
+		return first, lasting(failover+judge.SlowLinkDelay, slowWorker()...)
 	case p.setup.clock:
 		return lasting(failover, p.clockAhead()), lasting(failover, p.wrongClock())
 	}
@@ -154,6 +158,18 @@ func TestPlansDemandHalfOfTheFirings(t *testing.T) {
 			e.Jobs = []judge.Job{{Name: tickJob, Policy: judge.Leader, Period: period}}
 			assert.GreaterOrEqual(t, judge.Verdicts(e)[0].Cases, int(longestRun/period/2), "firings demanded on %s with seed %d", name, seed)
 		}
+	}
+}
+
+// The rule judges a cut only if the cut lasts long enough, and no other fault comes in between.
+func TestPlansDemandThatAnUnusedGrantIsGivenUp(t *testing.T) {
+	s, err := parseSetup("gossip3+confined+bystanders")
+	require.NoError(t, err)
+	s.Rules = []string{"unused-grant"}
+	for seed := range uint64(50) {
+		e := plannedEvidence(s, seed)
+		e.Jobs = []judge.Job{{Name: "sync", Period: 2 * time.Second, Forbid: true, Nodes: s.Confined}}
+		assert.Positive(t, judge.Verdicts(e)[0].Cases, "cases with seed %d", seed)
 	}
 }
 

@@ -28,6 +28,7 @@ type step struct {
 	// connections if reset is set, and otherwise holds their data back.
 	// With +join, reset makes a wipe remove its node while that still runs.
 	oneLink, reset bool
+	onlyAnswers    bool          // only the answers to the node's requests are held back
 	spares         string        // the node to which the links stay intact; "" for none
 	delay          time.Duration // of each round trip, in place of a cut
 

@@ -53,6 +53,8 @@ func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Requ
 		_, err = n.Client.Remove(ctx, api.RemoveRequest{Name: r.agentName(q.Target)})
 	case judge.CancelRetries:
 		err = n.Client.CancelRetries(ctx, q.Job)
+	case judge.Backfill:
+		_, err = n.Client.StartFiring(ctx, q.Job, q.Firing, q.Again)
 	case judge.Start:
 		var start api.Start
 		if start, err = n.Client.StartRun(ctx, q.Job); start.State == api.StartStarted {

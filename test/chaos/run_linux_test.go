@@ -96,8 +96,9 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	} else {
 		r.cluster = testcluster.New(t, options)
 	}
-	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
-	r.must(os.WriteFile(r.file(pipelineJournal), nil, 0o600))
+	for _, journal := range []string{journalFile, pipelineJournal, backfillJournal} {
+		r.must(os.WriteFile(r.file(journal), nil, 0o600))
+	}
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)
 	}
@@ -126,12 +127,18 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	}
 	r.background.Go(r.watchStalls)
 	r.awaitHealthy(time.Time{})
+	if s.bystanders {
+		r.awaitBystanders()
+	}
 	r.withEvidence(func(e *judge.Evidence) { e.From = now() })
 	if !s.soak {
 		r.background.Go(r.approve)
 	}
 	r.background.Go(r.watchHistory)
 	r.background.Go(r.repairPipeline)
+	if s.hasBackfills() {
+		r.background.Go(r.backfill)
+	}
 	return r
 }
 
@@ -279,6 +286,8 @@ func (r *run) snapshot() *judge.Evidence {
 	e.Runs, err = readJournal(r.file(journalFile))
 	r.must(err)
 	e.Pipeline, err = readJournal(r.file(pipelineJournal))
+	r.must(err)
+	e.Backfilled, err = readJournal(r.file(backfillJournal))
 	r.must(err)
 	if r.setup.finish {
 		e.Backups = r.attemptsOf(judge.BackupJob)

@@ -24,6 +24,7 @@ type setup struct {
 	finish       bool // one run with lostAfter is interrupted by long faults
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
+	bystanders   bool // some confined workers are not on the voters' shortlists
 	upgrade      bool // its nodes begin on the previous version
 	packets      bool // its nodes are in network namespaces, where packets are dropped; it needs root
 	soak         bool // one cluster runs many jobs for the whole time, and its resource usage must not grow
@@ -57,7 +58,10 @@ func parseSetup(name string) (setup, error) {
 		case option == "workers" && s.gossip():
 			s.addWorkers()
 		case option == "confined" && s.gossip():
-			s.addConfined()
+			s.addConfined(confinedNodes...)
+		case option == "bystanders" && s.Confined != nil:
+			s.addConfined(reserveNodes...)
+			s.bystanders = true
 		case option == "apply" && s.Store == "":
 			s.apply = true
 		case option == "edit":

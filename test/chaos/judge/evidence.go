@@ -22,6 +22,9 @@ type Evidence struct {
 	Backups  []Run // the attempts of BackupJob, which is not among the Jobs; End is the last sign of life
 	Mirrors  []Run // the attempts of MirrorJob, in the same form
 	Pipeline []Run // the attempts of AwaitJob and its steps, which are not among the Jobs, by start time
+	// Backfilled has the current and past firings of the BackfilledJobs, which are not among the Jobs, by start time.
+	Backfilled []Run `json:",omitempty"`
+
 	Faults   []Fault
 	Roles    []RoleChange // oldest first
 	Requests []Request
@@ -196,6 +199,8 @@ type Fault struct {
 	Shift    time.Duration `json:",omitempty"` // of a WrongClock
 	// Links are the pairs of nodes that a Cut separates on gossip.
 	Links []Link `json:",omitempty"`
+	// Spares is the only voter that the node of a Cut still reaches.
+	Spares string `json:",omitempty"`
 	// Resets is set if a Cut resets connections, so that the nodes notice the Cut without a timeout.
 	Resets bool `json:",omitempty"`
 	// Delay is the round-trip time of the links, if a Cut only slows them down.
@@ -222,6 +227,7 @@ const (
 	Pause         = "pause" // on all nodes
 	Resume        = "resume"
 	Start         = "start"
+	Backfill      = "backfill" // starts a past firing again
 	CancelRetries = "cancel-retries"
 	Drain         = "drain"
 	Undrain       = "undrain"
@@ -234,9 +240,9 @@ type Request struct {
 	Sent, Done        time.Time
 	Error             string        `json:",omitempty"`
 	Length            time.Duration `json:",omitempty"` // of a pause
-	Firing            time.Time     `json:",omitzero"`  // of the round that is decided
+	Firing            time.Time     `json:",omitzero"`  // of the round that is decided, or of a Backfill
 	Target            string        `json:",omitempty"` // the node that is drained or removed
-	Again             bool          `json:",omitempty"` // the decision may replace another one
+	Again             bool          `json:",omitempty"` // the decision may replace another one, or the Backfill may repeat a run
 	RunID             string        `json:",omitempty"` // of a manual start that has started
 }
 

@@ -211,6 +211,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"unfinished-firing", func(w *world) { w.Backups = w.retriedBackup(41, 58).Backups[:1] }},
 		{"unfinished-mirror", func(w *world) { w.retriedBackup(41, 58).Setup.Rules = []string{"unfinished-mirror"} }},
 		{"lost-in-wait", func(w *world) { w.leftAlone(55).fault(Stop, 63, 64, "a") }},
+		{"unused-grant", func(w *world) { w.strandGrant() }},
+		{"displaced-firing", func(w *world) { w.refill(60, 60, 60.5, Terminated) }},
 		{"retried-loss-sent", func(w *world) { w.sentLoss("a") }},
 		{"unreported-long-run", func(w *world) { w.longRun() }},
 		{"ran-twice", func(w *world) { w.withoutReserve().run("tick", "a", 60, 1, 71, 0); w.Jobs[0].Policy = EveryNode }},

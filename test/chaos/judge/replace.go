@@ -54,7 +54,7 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 		return false
 	}
 	decided := firing.Add(slack)
-	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) {
+	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) || e.mayAwaitUnusedGrant(j, firing) {
 		return true
 	}
 	owner := e.ownerAround(j, firing)
