@@ -64,7 +64,7 @@ func rankOf(l line) rank {
 // isSummary reports whether a line counts errors, or reports a failure without a reason.
 func (l line) isSummary() bool {
 	return someErrors().MatchString(l.words) || exitStatus().MatchString(l.message) || resultColumn().MatchString(l.message) ||
-		l.has(closingWords) || l.has(workWords) && bareFailure().MatchString(l.words)
+		l.has(closingWords) || l.has(workWords) && bareFailure().MatchString(l.message)
 }
 
 // endsAfterError reports whether a line is a summary that directly follows the error, such as a wrapper's message.
@@ -78,35 +78,34 @@ func (l line) isSpecific() bool { return l.has(faultWords) || l.wordCount() >= 7
 // The phrases are compared with line.words.
 var (
 	// systemErrors may end within a word.
-	systemErrors = phrases(`no such file, permission denied, operation not permitted, no space left, read-only file system,
-		quota exceeded, input/output error, too many open files, command not found, connection refused, connection timed out,
-		connection reset, no route to host, network is unreachable, could not resolve, name or service not known,
-		out of memory, cannot allocate, segmentation fault`)
+	systemErrors = phrases(`no such file, is a directory, not a directory, permission denied, operation not permitted,
+		no space left, read-only file system, quota exceeded, input/output error, too many open files, command not found,
+		connection refused, connection timed out, connection reset, no route to host, network is unreachable,
+		could not resolve, name or service not known, out of memory, cannot allocate, segmentation fault`)
 
 	// faultWords say what is wrong, whereas failureWords only say that something is wrong.
-	faultWords = phrases(`not, no such, no valid, cannot, can't, couldn't, doesn't, isn't, unable to, failed to, denied, refused,
-		rejected, forbidden, unauthorized, invalid, illegal, bad, unknown, unrecognized, unexpected, unsupported, undefined,
-		unbound, missing, must, too many, too large, already exists, locked, conflict, mismatch, corrupt, corrupted, expired,
-		exceeded, timed out, killed`)
+	faultWords = phrases(`not, no such, no valid, cannot, can't, couldn't, doesn't, isn't, unable to, failed to, denied,
+		refused, rejected, forbidden, unauthorized, invalid, illegal, bad, unknown, unrecognized, unexpected, unsupported,
+		undefined, unbound, missing, must, too many, too large, already exists, locked, conflict, mismatch, corrupt,
+		corrupted, expired, exceeded, timed out, killed`)
 	failureWords = phrases(`error, failed, failure, exception, panicked`)
 
 	survivalWords = phrases(`retrying, will retry, trying again, ignoring, continuing, skipping, falling back, non-fatal`)
 	successWords  = phrases(`ok, done, finished, completed, succeeded, success, successful, successfully, started`)
 
 	// closingWords end a program after its errors, or refer to them.
-	closingWords = phrases(`previous error, previous errors, error above, errors above, see above, errors were encountered,
-		with errors, compilation errors, compilation aborted, exiting now`)
+	closingWords = phrases(`previous error, previous errors, error above, errors above, see above,
+		errors were encountered, with errors, compilation errors, compilation aborted, exiting now`)
 
 	// workWords name what a job does as a whole. "The backup failed" is a summary, but "authentication failed" is a cause.
-	workWords = phrases(`backup, build, command, compilation, deploy, deployment, dump, execution, export, import, job, migration,
-		operation, pipeline, process, rake, run, script, step, sync, task, test, tests, update, upload`)
+	workWords = phrases(`backup, build, command, compilation, deploy, deployment, dump, execution, export, import, job,
+		migration, operation, pipeline, process, rake, restore, run, script, step, sync, task, test, tests, update, upload`)
 )
 
 // These patterns are compared with line.words.
 var (
-	noErrors    = anyOf(` (0|no) (errors?|failed|failures) `, ` (errors?|failed|failures)[= ]0 `)
-	someErrors  = anyOf(` [1-9]\d* (\w+ )?(errors|failures) `, ` 1 (\w+ )?error `, ` [1-9]\d* (\w+ )?failed (\d|in \d|$)`, ` (errors?|failed|failures)=[1-9]`)
-	bareFailure = anyOf(` (failed|aborted|halted)( (after|at|in) \d.*)? $`)
+	noErrors   = anyOf(` (0|no) (errors?|failed|failures) `, ` (errors?|failed|failures)[= ]0 `)
+	someErrors = anyOf(` [1-9]\d* (\w+ )?(errors|failures) `, ` 1 (\w+ )?error `, ` [1-9]\d* (\w+ )?failed (\d|in \d|$)`, ` (errors?|failed|failures)=[1-9]`)
 )
 
 // These patterns are compared with line.message.
@@ -114,7 +113,7 @@ var (
 	context = anyOf(
 		`^(at \S+ ?\(|at \S+:\d+|from \S+:\d+|#\d+ |File "|\.\.\. \d+ |thrown in |Suppressed: |Calls: )`,
 		`^(Traceback \(|(PHP )?Stack trace:|PHP +\d+\. |During handling of|The above exception|Node\.js v\d)`,
-		`^((throw|raise|except) |\++ |\d* *\| )`, // source code, and the trace of a shell
+		`^((throw|raise|except) |\++ |\d+ \| )`, // source code, and the trace of a shell
 		`^(LINE \d+|DETAIL|HINT|CONTEXT|QUERY|STATEMENT):`,
 		`^((% Total|Dload) |[\d.kMG :%-]+$|.*\d% ?[|(\[]|.*\] +\d+%)`, // progress meters
 		`^\PL*$`,
@@ -137,6 +136,7 @@ var (
 		`^rsync: (connection unexpectedly closed|.*Broken pipe)`,
 		`current transaction is aborted`,
 		`^Error: Command failed`,
+		`(?i)^(\S+: )?(aborting|exiting|giving up|something went wrong)( after \d.*)?\W*$`,
 		`(?i)\b(an error (has )?occurred\W*|error (running|executing) [^:]*)$`,
 	)
 
@@ -146,6 +146,10 @@ var (
 		`returned \d+ exit status$`,
 		`^\S+ \*\*\* .*Error \d+$`, // make
 	)
+
+	// bareFailure matches the end of a line that may say where or when something has failed, but not why.
+	bareFailure = lazyregexp.New(`(?i)\b(failed|aborted|halted|unsuccessful|not successful|(not|unable to) (complete|finish))` +
+		`( (to|the|for|on|in|at|after) ([^:,;]|:\d)*)?(\W+(see|check|please|aborting|exiting|giving up)\b.*)?\W*$`)
 
 	// resultColumn matches a row in a list of steps, such as "orders ....... FAILED".
 	resultColumn = lazyregexp.New(`\.{4} *\[?(ERROR|FAIL)[^:]*$`)
