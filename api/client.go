@@ -11,11 +11,9 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 )
 
 // DefaultAddress is where a client looks for an agent by default.
@@ -43,6 +41,8 @@ type ClientConfig struct {
 	UserAgent string
 	// CAFile is a PEM file of CAs that replace the system roots for https; "" uses the system roots.
 	CAFile string
+	// CAPEM is the text of such a file. If it is set, CAFile is not read.
+	CAPEM string
 }
 
 // Client talks to one agent. It is safe for concurrent use.
@@ -99,8 +99,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	default:
 		return nil, fmt.Errorf("address %q: scheme %q is not supported: use http, https or unix", address, u.Scheme)
 	}
-	if cfg.CAFile != "" {
-		pool, err := loadPool(cfg.CAFile)
+	if cfg.CAFile != "" || cfg.CAPEM != "" {
+		pool, err := loadPool(cfg)
 		if err != nil {
 			return nil, err
 		}
@@ -109,16 +109,17 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	return c, nil
 }
 
-func loadPool(file string) (*x509.CertPool, error) {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("CA file: %w", err)
+func loadPool(cfg ClientConfig) (*x509.CertPool, error) {
+	data := []byte(cfg.CAPEM)
+	if len(data) == 0 {
+		var err error
+		if data, err = os.ReadFile(cfg.CAFile); err != nil {
+			return nil, fmt.Errorf("CA file: %w", err)
+		}
 	}
-	// PEM is ASCII. Removing all other bytes makes UTF-16 files and files with a byte order mark readable.
-	data = slices.DeleteFunc(data, func(c byte) bool { return c == 0 || c > unicode.MaxASCII })
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
-		return nil, fmt.Errorf("CA file %s contains no PEM certificate", file)
+		return nil, fmt.Errorf("CA file %s contains no PEM certificate", cfg.CAFile)
 	}
 	return pool, nil
 }

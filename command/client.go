@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"net/url"
@@ -89,8 +90,14 @@ func (c *command) connect() (err error) {
 	if token == "" && !c.hasToken {
 		token = ownerToken(address)
 	}
+	var caPEM []byte
+	if c.caFile != "" {
+		if caPEM, err = readPEM(c.caFile); err != nil {
+			return fmt.Errorf("CA file: %w", err)
+		}
+	}
 	c.client, err = api.NewClient(api.ClientConfig{
-		Address: address, Token: token, CAFile: c.caFile,
+		Address: address, Token: token, CAFile: c.caFile, CAPEM: string(caPEM),
 		UserAgent: api.CommandLine + version.Version,
 	})
 	return err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
@@ -156,7 +157,7 @@ The certificate is valid for both client and server authentication.
 		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.flags.given("ca") && !c.flags.given("key") {
 			*caFile, *caKeyFile = filepath.Join(options.dir, *caFile), filepath.Join(options.dir, *caKeyFile)
 		}
-		ca, err := pki.LoadCA(*caFile, *caKeyFile)
+		ca, err := pki.LoadCA(*caFile, *caKeyFile, readPEM)
 		if err != nil {
 			return err
 		}
@@ -209,4 +210,11 @@ func absolute(path string) string {
 		return abs
 	}
 	return path
+}
+
+// readPEM returns the text of a file with certificates or a key. It has no time limit, because the file may be a pipe
+// from a program that asks for a passphrase.
+func readPEM(file string) ([]byte, error) {
+	data, err := os.ReadFile(file)
+	return readfile.UTF8(data), err
 }

@@ -63,7 +63,7 @@ func TestTLSInspectProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Old, without a host, and with a key that everybody may read.
-	ca, err := pki.LoadCA(path("ca.pem"), path("ca-key.pem"))
+	ca, err := pki.LoadCA(path("ca.pem"), path("ca-key.pem"), readPEM)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/clip"
 )
 
 // MaxRequests is the most requests that one call normally sends to etcd or Consul. The longest calls are an
@@ -34,11 +36,7 @@ func Request(ctx context.Context) context.Context {
 // OneLine shortens a server's message for the log: it collapses white space, truncates the text to
 // limit bytes, and appends "..." if it was longer.
 func OneLine(text string, limit int) string {
-	text = strings.Join(strings.Fields(text), " ")
-	if len(text) > limit {
-		text = strings.ToValidUTF8(text[:limit], "") + "..."
-	}
-	return text
+	return clip.Text(strings.Join(strings.Fields(text), " "), limit, "...")
 }
 
 // JSON encodes a value that consists of strings, integers, booleans, and times with four-digit years,

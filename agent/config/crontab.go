@@ -110,7 +110,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 	}
 	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{variables: &node{kind: mapping}, environment: &node{kind: list}}}
 	number, inherited := int32(0), 0
-	for raw := range bytes.Lines(bytes.TrimPrefix(src.text, []byte("\ufeff"))) {
+	for raw := range bytes.Lines(src.text) {
 		number++
 		line := string(bytes.TrimRight(raw, " \t\r\n\x00")) // a copy, so that no job keeps the whole file in memory
 		if isComment(line) {

@@ -139,6 +139,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		m.ignore(path, d.Message, d.Hint)
 		return
 	}
+	text = readfile.UTF8(text)
 	src := &source{name: path, path: path, text: text, dialect: crontabDialect}
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := *m.collector

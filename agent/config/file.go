@@ -86,7 +86,7 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 		case isConfigName(strings.ToLower(name)):
 			r.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
 		case filepath.Ext(name) == "":
-			if text, err := readfile.Regular(path, 64<<10); err == nil && looksLikeCrontab(text, false) {
+			if text, err := readfile.Regular(path, 64<<10); err == nil && looksLikeCrontab(readfile.UTF8(text), false) {
 				r.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
 			}
 		}

@@ -162,7 +162,7 @@ func (b *treeBuilder) find(n *node, key string) *entry {
 // assignments count as a match if assignments is true, and are skipped otherwise.
 func looksLikeCrontab(text []byte, assignments bool) bool {
 	for line := range strings.Lines(string(unixLines(text))) {
-		switch line = strings.Trim(line, " \t\r\n\f\v\ufeff"); {
+		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case matchAssignment(line) == nil:
 			return looksLikeEntry(line)

@@ -2,9 +2,9 @@ package confine
 
 import (
 	"reflect"
-	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -78,5 +78,5 @@ func cut(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
+	return clip.Text(text, limit-len(ellipsis), ellipsis)
 }

@@ -9,10 +9,10 @@ package hostjobs
 
 import (
 	"encoding/json"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -84,9 +84,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 		s.Retry = j.Retry
 	}
 	s.MaxFailures = j.SLA.MaxConsecutiveFailures
-	if len(s.Description) > maxDescription {
-		s.Description = strings.ToValidUTF8(s.Description[:maxDescription], "") + " …"
-	}
+	s.Description = clip.Text(s.Description, maxDescription, " …")
 	from := now.Add(-s.Delay)
 	if next := j.Schedule.Next(from, j.Location); !next.Equal(plain.Next(from, j.Location)) {
 		s.Resumes = next

@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/clip"
 )
 
 // Limits of the line buffer.
@@ -94,17 +93,9 @@ func textOf(value any) string {
 
 // cut shortens text to the bytes left in room, and takes them from it.
 func cut(text string, room *int) string {
-	const mark = "…"
-	if len(text) <= *room {
-		*room -= len(text)
-		return text
-	}
-	keep := *room
-	*room = 0
-	for keep > 0 && !utf8.RuneStart(text[keep]) {
-		keep--
-	}
-	return strings.Clone(text[:keep]) + mark
+	short := clip.Text(text, *room, "…")
+	*room = max(0, *room-len(text))
+	return short
 }
 
 // Follow returns a reader of the log lines at the given level and above. The reader starts after the line whose ID is

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -60,9 +61,7 @@ func (n Node) search(text string, among JobPatterns) (found []Found) {
 				continue
 			}
 			line := lines[at]
-			if len(line.Text) > maxFoundText {
-				line.Text = strings.ToValidUTF8(line.Text[:maxFoundText], "") + " …"
-			}
+			line.Text = clip.Text(line.Text, maxFoundText, " …")
 			found = append(found, Found{Job: job.Name, Run: run.ID, Node: n.Name(), Line: line})
 		}
 	}

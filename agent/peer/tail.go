@@ -5,8 +5,8 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -114,7 +114,7 @@ func tailOf(log *run.Log, after uint64) (out TailLines) {
 			break
 		}
 		if len(line.Text) > tailBytes {
-			line.Text = strings.ToValidUTF8(line.Text[:tailBytes], "") + " …"
+			line.Text = clip.Text(line.Text, tailBytes, " …")
 			line.Shortened = true
 		}
 		out.Lines = append(out.Lines, history.Line(line))

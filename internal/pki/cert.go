@@ -15,10 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"slices"
 	"time"
-	"unicode"
 )
 
 // ErrNotCA means that a certificate may not sign others.
@@ -55,23 +52,18 @@ func NewCA(o CAOptions) (*CA, error) {
 	return &CA{Pair: *pair}, nil
 }
 
-// plainPEM removes a byte order mark, and the zero bytes of UTF-16. PEM itself is ASCII.
-func plainPEM(data []byte) []byte {
-	return slices.DeleteFunc(data, func(c byte) bool { return c == 0 || c > unicode.MaxASCII })
-}
-
-// LoadCA reads a CA from PEM files, with any key type that crypto/x509 supports. An error names the
-// file, and wraps ErrNotCA if the certificate may not sign.
-func LoadCA(certFile, keyFile string) (*CA, error) {
-	certPEM, err := os.ReadFile(certFile)
+// LoadCA reads a CA from PEM files, with any key type that crypto/x509 supports. read returns the text of a file. An error
+// names the file, and wraps ErrNotCA if the certificate may not sign.
+func LoadCA(certFile, keyFile string, read func(file string) ([]byte, error)) (*CA, error) {
+	certPEM, err := read(certFile)
 	if err != nil {
 		return nil, fmt.Errorf("read the CA certificate: %w", err)
 	}
-	keyPEM, err := os.ReadFile(keyFile)
+	keyPEM, err := read(keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("read the CA key: %w", err)
 	}
-	loaded, err := tls.X509KeyPair(plainPEM(certPEM), plainPEM(keyPEM))
+	loaded, err := tls.X509KeyPair(certPEM, keyPEM)
 	if err != nil {
 		return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, err)
 	}

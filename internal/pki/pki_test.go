@@ -99,7 +99,7 @@ func TestLeafCanNotSign(t *testing.T) {
 	if err := leaf.Write(certFile, keyFile, false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LoadCA(certFile, keyFile); !errors.Is(err, ErrNotCA) {
+	if _, err := LoadCA(certFile, keyFile, os.ReadFile); !errors.Is(err, ErrNotCA) {
 		t.Fatalf("loading a leaf as an authority: %v, want ErrNotCA", err)
 	}
 }
@@ -115,7 +115,7 @@ func TestLoadCAFollowsKeyUsage(t *testing.T) {
 		if err := pair.Write(certFile, keyFile, true); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := LoadCA(certFile, keyFile); !errors.Is(err, want) {
+		if _, err := LoadCA(certFile, keyFile, os.ReadFile); !errors.Is(err, want) {
 			t.Errorf("key usage %d: got %v, want %v", usage, err, want)
 		}
 	}
@@ -189,7 +189,7 @@ func TestWriteAndLoad(t *testing.T) {
 			t.Errorf("%s has mode %o, want %o", name, info.Mode().Perm(), mode)
 		}
 	}
-	loaded, err := LoadCA(certFile, keyFile)
+	loaded, err := LoadCA(certFile, keyFile, os.ReadFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,13 +205,13 @@ func TestWriteAndLoad(t *testing.T) {
 	if err := second.Write(certFile, keyFile, false); !errors.Is(err, fs.ErrExist) {
 		t.Fatalf("second write: %v, want fs.ErrExist", err)
 	}
-	if again, err := LoadCA(certFile, keyFile); err != nil || !again.Certificate.Equal(first.Certificate) {
+	if again, err := LoadCA(certFile, keyFile, os.ReadFile); err != nil || !again.Certificate.Equal(first.Certificate) {
 		t.Fatalf("the refused write changed the files (%v)", err)
 	}
 	if err := second.Write(certFile, keyFile, true); err != nil {
 		t.Fatal(err)
 	}
-	if again, err := LoadCA(certFile, keyFile); err != nil || !again.Certificate.Equal(second.Certificate) {
+	if again, err := LoadCA(certFile, keyFile, os.ReadFile); err != nil || !again.Certificate.Equal(second.Certificate) {
 		t.Fatalf("the forced write did not replace the files (%v)", err)
 	}
 	entries, err := os.ReadDir(dir)
@@ -256,7 +256,7 @@ func TestLoadErrors(t *testing.T) {
 		{"garbage", "garbage.pem", "one-key.pem"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if ca, err := LoadCA(path(test.cert), path(test.key)); err == nil {
+			if ca, err := LoadCA(path(test.cert), path(test.key), os.ReadFile); err == nil {
 				t.Fatalf("loaded %s", ca.Certificate.Subject)
 			}
 		})

@@ -1,16 +1,19 @@
 package readfile
 
 import (
-	"bytes"
-	"encoding/binary"
 	"strings"
 	"unicode"
-	"unicode/utf16"
+
+	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // UTF8 returns text without its byte-order mark, and converts it if the mark is that of UTF-16. Notepad and
-// PowerShell write such files.
-func UTF8(text []byte) []byte { return bytes.TrimLeft(decodeUTF16(text), "\ufeff") }
+// PowerShell write such files. Other bytes remain unchanged, even if they are not UTF-8.
+func UTF8(text []byte) []byte {
+	text, _, _ = transform.Bytes(textunicode.BOMOverride(transform.Nop), text) // It replaces what it cannot decode.
+	return text
+}
 
 // Credential returns the text of a regular file with a secret, certificates or a key, converted by UTF8.
 func Credential(path string) ([]byte, error) {
@@ -26,23 +29,3 @@ func Value(text []byte) string {
 // Invisible reports whether a character outside ASCII looks like a space or like nothing. Text that was copied from a
 // web page often has some.
 func Invisible(r rune) bool { return r > unicode.MaxASCII && unicode.In(r, unicode.Z, unicode.Cf) }
-
-// decodeUTF16 converts text with a UTF-16 byte-order mark to UTF-8. Other text is returned unchanged.
-func decodeUTF16(text []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(text)%2 != 0:
-		return text
-	case bytes.HasPrefix(text, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(text, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return text
-	}
-	units := make([]uint16, 0, len(text)/2-1)
-	for i := 2; i < len(text); i += 2 {
-		units = append(units, order.Uint16(text[i:]))
-	}
-	return []byte(string(utf16.Decode(units)))
-}

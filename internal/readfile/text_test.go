@@ -20,3 +20,10 @@ func TestCredentialAsEditorsSaveIt(t *testing.T) {
 		assert.Equal(t, "ab", Value([]byte(saved)), "value of %q", saved)
 	}
 }
+
+// A machine's crontab and a list of holidays may be in an older encoding.
+func TestUTF8KeepsOtherEncodings(t *testing.T) {
+	for saved, want := range map[string]string{"": "", "\xff": "\xff", "M\xfcller": "M\xfcller", "\ufeffM\xfcller": "M\xfcller"} {
+		assert.Equal(t, want, string(UTF8([]byte(saved))), "text of %q", saved)
+	}
+}

@@ -66,7 +66,7 @@ func TestSpool(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		input := []byte(strings.Join(rapid.SliceOf(rapid.SampledFrom([]string{"a", "€", "😀", "\xff", "\xf0\x9f", "\xe2", "\x82"})).Draw(t, "input"), ""))
-		want := appendValid(nil, input)
+		want := validText(input)
 		s := newSpool(dir)
 		defer s.close()
 		for _, n := range rapid.SliceOf(rapid.IntRange(-1, 9)).Draw(t, "cuts") {

@@ -18,7 +18,6 @@ type spool struct {
 	err     error    // why it cannot
 	taken   int      // bytes before decoding
 	partial []byte   // the start of a rune that the next part may complete
-	scratch []byte   // for decoding
 }
 
 // newSpool creates the file in dir, or else in the system's directory for temporary files.
@@ -45,10 +44,7 @@ func (s *spool) add(part []byte, last bool) {
 			part, s.partial = part[:i], slices.Clone(part[i:])
 		}
 	}
-	if !utf8.Valid(part) {
-		s.scratch = appendValid(s.scratch[:0], part)
-		part = s.scratch
-	}
+	part = validText(part)
 	if s.err == nil {
 		var n int
 		n, s.err = s.file.Write(part)

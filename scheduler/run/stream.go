@@ -54,7 +54,6 @@ type stream struct {
 	prefix   []byte // made with the first line
 	pending  []byte // an unfinished line
 	skipping bool   // within a line that is too long
-	scratch  []byte // for decoding
 	readAt   int64  // of the newest chunk, see Line.At
 
 	// For masking; only the pump uses these.
@@ -193,10 +192,7 @@ func (s *stream) hold(part []byte) {
 
 // line records one complete line; log.mu is held.
 func (s *stream) line(out, text []byte, terminated bool) []byte {
-	if !utf8.Valid(text) {
-		s.scratch = appendValid(s.scratch[:0], text)
-		text = s.scratch
-	}
+	text = validText(text)
 	if !s.detached {
 		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
 		s.retained.add(retainedLine{text: line.Text}, terminated)
@@ -211,6 +207,15 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 	out = append(append(out, s.prefix...), text...)
 	// Always end the line: the next one in the shared output may belong to another run.
 	return append(out, '\n')
+}
+
+// validText replaces each byte that is not UTF-8 by U+FFFD. bytes.ToValidUTF8 would merge adjacent bytes, so its result
+// would depend on how a long line is split.
+func validText(text []byte) []byte {
+	if utf8.Valid(text) {
+		return text // without a copy
+	}
+	return bytes.Map(func(r rune) rune { return r }, text)
 }
 
 // forwards reports whether lines are re-emitted, and prepares their prefix; log.mu is held.

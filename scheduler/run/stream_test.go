@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 )
 
@@ -52,7 +53,7 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 				tooLong++
 				continue
 			}
-			decoded := string(appendValid(nil, line))
+			decoded := string(validText(line))
 			lines = append(lines, decoded)
 			text += decoded
 			if found {
@@ -166,3 +167,7 @@ func TestExpandPrefix(t *testing.T) {
 type discard struct{}
 
 func (discard) Write(p []byte) (int, error) { return len(p), nil }
+
+func TestValidText(t *testing.T) {
+	assert.Equal(t, "Gr\ufffd\ufffde, 5 €\x00", string(validText([]byte("Gr\xfc\xdfe, 5 €\x00"))))
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -286,10 +287,4 @@ func (e *Error) Error() string {
 }
 
 // shorten truncates user input for an error message.
-func shorten(s string) string {
-	const most = 80
-	if len(s) <= most {
-		return s
-	}
-	return strings.ToValidUTF8(s[:most], "") + "..."
-}
+func shorten(s string) string { return clip.Text(s, 80, "...") }

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
@@ -50,9 +51,7 @@ const maxDetail = 1000
 func (s Actions) Add(a api.Action) {
 	a.Node, a.At = s.Node(), api.At(cmp.Or(a.At.Time, time.Now()))
 	for _, text := range []*string{&a.Detail, &a.Target, &a.Job} {
-		if len(*text) > maxDetail {
-			*text = strings.ToValidUTF8((*text)[:maxDetail], "") + " …"
-		}
+		*text = clip.Text(*text, maxDetail, " …")
 	}
 	whole := a
 	for keep := history.MaxAnnotationData / 4; keep > 0 && size(&a) > history.MaxAnnotationData; keep = keep * 3 / 4 {
