@@ -64,4 +64,5 @@ func wantNoStartsThrough(t *testing.T, open, protected *testAgent) {
 	require.NoError(t, err)
 	assert.True(t, start.Firing.IsZero(), "the open node should not start a round, but started %v", start.Firing)
 	assert.Contains(t, start.Reason, "web.remoteStart", "reason for refusing the round")
+	assert.Equal(t, api.StartRefused, start.Code, "code of the refusal")
 }

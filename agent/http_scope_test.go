@@ -207,7 +207,7 @@ func TestPauseOnAllNodes(t *testing.T) {
 	require.Empty(t, answer.Unreached, "nodes that the pause did not reach")
 	require.True(t, answer.Pause.Everywhere, "the pause should apply to all nodes")
 	for range 2 { // the first one ends the node's own pause
-		if err := there.Resume(ctx, "fail"); api.StatusOf(err) != 409 || !strings.Contains(err.Error(), "paused on all nodes: resume it on all of them, with scope=cluster or yacron2 job resume -cluster") {
+		if err := there.Resume(ctx, "fail"); api.StatusOf(err) != 409 || !strings.Contains(err.Error(), "paused on all nodes: resume it on all of them, with scope=cluster or yacron2 resume") {
 			t.Errorf("resume on one node: %v", err)
 		}
 	}

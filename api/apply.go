@@ -14,7 +14,7 @@ type Bundle struct {
 	// Content holds the files as a gzip-compressed tar archive. A request can omit it if a stored version has
 	// the same content.
 	Content []byte `json:"content,omitempty"`
-	// ReplaceProject lets a request replace the jobs of another project. It is not signed, and needs version 0.5.
+	// ReplaceProject lets a request replace the jobs of another project. It is not signed.
 	ReplaceProject bool `json:"replace_project,omitempty"`
 }
 
@@ -70,12 +70,12 @@ type ApplyNode struct {
 // ApplyResult is the response to POST /apply.
 type ApplyResult struct {
 	Applied bool        `json:"applied"`          // if false, nothing has changed: a check has failed, or it was a dry run
-	Passed  bool        `json:"passed,omitempty"` // no node has rejected the version; absent before 0.5
+	Passed  bool        `json:"passed,omitempty"` // no node has rejected the version
 	Version int64       `json:"version"`          // the version in the request
 	Nodes   []ApplyNode `json:"nodes"`
 }
 
-// ApplyStatus returns the applied versions and the state of each node. Agents before version 0.3 respond with 404.
+// ApplyStatus returns the applied versions and the state of each node.
 func (c *Client) ApplyStatus(ctx context.Context) (ApplyStatus, error) {
 	return get[ApplyStatus](ctx, c, "/apply")
 }

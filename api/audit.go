@@ -86,7 +86,7 @@ type AuditEnd struct {
 	Error string `json:"error,omitempty"`
 }
 
-// AuditWithProgress is like Audit, and calls report about twice a second. Agents before 0.9 do not send their progress.
+// AuditWithProgress is like Audit, and calls report about twice a second.
 func (c *Client) AuditWithProgress(ctx context.Context, job string, from, to time.Time, report func(AuditProgress)) (Audit, error) {
 	ctx, stop := c.whileResponsive(ctx)
 	defer stop()

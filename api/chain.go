@@ -47,7 +47,7 @@ type Step struct {
 	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters is as in Job, for the definition that applies to this round.
 	Parameters []Parameter `json:"parameters,omitempty"`
-	// Values has the value that each parameter has got in this round, or will get. Agents before 0.10 do not send it.
+	// Values has the value that each parameter has got in this round, or will get.
 	Values []StepValue `json:"values,omitempty"`
 }
 
@@ -70,7 +70,7 @@ const (
 )
 
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
-// is zero. A version 0.1 agent responds as if the job did not exist.
+// is zero.
 func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, error) {
 	return c.chain(ctx, job, at, "")
 }

@@ -43,6 +43,9 @@ type ClientConfig struct {
 	CAFile string
 	// CAPEM is the text of such a file. If it is set, CAFile is not read.
 	CAPEM string
+	// CheckVersion, if set, receives the agent's version before the client returns a result or asks for a change. If it
+	// returns an error, so do all requests of the client.
+	CheckVersion func(version string) error
 }
 
 // Client talks to one agent. It is safe for concurrent use.
@@ -52,6 +55,7 @@ type Client struct {
 	token   string
 	program string // for the header User-Agent
 	http    *http.Client
+	version *versionCheck // nil without CheckVersion
 
 	allNodes bool   // see AllNodes
 	node     string // see OnNode
@@ -77,6 +81,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		ForceAttemptHTTP2:     true,
 	}
 	c := &Client{address: address, token: cfg.Token, program: cfg.UserAgent, http: &http.Client{Transport: transport}}
+	if cfg.CheckVersion != nil {
+		c.version = &versionCheck{check: cfg.CheckVersion}
+	}
 	switch u.Scheme {
 	case "unix":
 		if u.Host != "" || !strings.HasPrefix(u.Path, "/") {
@@ -130,12 +137,6 @@ func (c *Client) Address() string { return c.address }
 // Close drops idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Version returns the agent's version.
-func (c *Client) Version(ctx context.Context) (string, error) {
-	body, err := c.do(ctx, http.MethodGet, "/version", "text/plain", nil)
-	return strings.TrimSpace(string(body)), err
-}
-
 // JobSetID returns the id of the agent's job set.
 func (c *Client) JobSetID(ctx context.Context) (JobSetID, error) {
 	return get[JobSetID](ctx, c, "/job-set-id")
@@ -158,7 +159,7 @@ type JobQuery struct {
 	Host  string // omits the Local jobs and crontab entries of all other hosts
 }
 
-// QueryJobs returns some of the jobs in configuration order. Agents before 0.9 ignore the query, and return all jobs.
+// QueryJobs returns some of the jobs in configuration order.
 func (c *Client) QueryJobs(ctx context.Context, q JobQuery) ([]Job, error) {
 	return get[[]Job](ctx, c, c.scoped(withQuery("/jobs", "name", q.Name, "match", q.Match, "host", q.Host)))
 }
@@ -202,12 +203,13 @@ const (
 	HeaderScope  = "Yacron2-Scope"
 )
 
-// ErrNodeOnly means that the agent's version does not support cluster scope.
+// ErrNodeOnly meant that the agent does not support cluster scope.
+//
+// Deprecated: All supported agents have cluster scope, so no method returns this error.
 var ErrNodeOnly = errors.New("the agent is too old to return data for all nodes of the cluster")
 
 // AllNodes returns a client whose Jobs, QueryJobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster instead
-// of only the connected agent. Without a cluster there is no difference. These methods return ErrNodeOnly if
-// the agent is too old.
+// of only the connected agent. Without a cluster there is no difference.
 func (c *Client) AllNodes() *Client {
 	all := *c
 	all.allNodes = true
@@ -215,8 +217,7 @@ func (c *Client) AllNodes() *Client {
 }
 
 // OnNode returns a client that directs requests about a single job to the given node, unless the request names
-// a different node. If that node has a local job with the requested name, the local job is selected. Agents
-// before 0.4 ignore the node, except in a start or a cancellation.
+// a different node. If that node has a local job with the requested name, the local job is selected.
 func (c *Client) OnNode(node string) *Client {
 	on := *c
 	on.node = node

@@ -336,36 +336,26 @@ func TestClientConfigErrors(t *testing.T) {
 	}
 }
 
-// A client of all nodes notices agents that answer for their own node only.
 func TestAllNodes(t *testing.T) {
-	for scope, want := range map[string]error{ScopeCluster: nil, "": ErrNodeOnly} {
-		var asked []string
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			asked = append(asked, r.Method+" "+r.URL.String())
-			w.Header().Set(HeaderScope, scope)
-			_, _ = io.WriteString(w, `{"name": "a"}`)
-		}))
-		c, err := NewClient(ClientConfig{Address: server.URL})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := c.AllNodes().Why(t.Context(), "..", time.Unix(0, 0)); !errors.Is(err, want) {
-			t.Errorf("why with scope %q: %v", scope, err)
-		}
-		if _, err := c.ResumeAll(t.Context(), "a"); !errors.Is(err, want) {
-			t.Errorf("resume with scope %q: %v", scope, err)
-		}
-		if _, err := c.Job(t.Context(), "a"); err != nil {
-			t.Error(err)
-		}
-		expected := []string{"GET /jobs/-/why?at=1970-01-01T00%3A00%3A00Z&name=..&scope=cluster", "GET /jobs/a?scope=cluster", "POST /jobs/a/resume?scope=cluster", "GET /jobs/a"}
-		if want != nil {
-			expected = slices.Delete(expected, 2, 3) // it would resume the job on its node
-		}
-		if !slices.Equal(asked, expected) {
-			t.Errorf("asked %q", asked)
-		}
-		c.Close()
-		server.Close()
+	var asked []string
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked = append(asked, r.Method+" "+r.URL.String())
+		_, _ = io.WriteString(w, `{"name": "a"}`)
+	}))
+	defer server.Close()
+	c, err := NewClient(ClientConfig{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	_, whyErr := c.AllNodes().Why(t.Context(), "..", time.Unix(0, 0))
+	_, resumeErr := c.ResumeAll(t.Context(), "a")
+	_, jobErr := c.Job(t.Context(), "a")
+	if err := errors.Join(whyErr, resumeErr, jobErr); err != nil {
+		t.Error(err)
+	}
+	expected := []string{"GET /jobs/-/why?at=1970-01-01T00%3A00%3A00Z&name=..&scope=cluster", "POST /jobs/a/resume?scope=cluster", "GET /jobs/a"}
+	if !slices.Equal(asked, expected) {
+		t.Errorf("asked %q, want %q", asked, expected)
 	}
 }

@@ -74,8 +74,7 @@ type Cluster struct {
 type Certificate struct {
 	Use     string  `json:"use"` // cluster, cluster_ca or web
 	Expires Instant `json:"expires"`
-	// RenewAt is when the approaching expiry starts to be reported as a problem. Agents before 0.4 do not send
-	// it.
+	// RenewAt is when the approaching expiry starts to be reported as a problem.
 	RenewAt Instant `json:"renew_at,omitzero"`
 }
 

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"net/http"
 )
 
@@ -56,11 +55,7 @@ func (s ConfigStatus) MarshalJSON() ([]byte, error) {
 
 // ConfigStatus returns the result of the latest attempt to load the configuration.
 func (c *Client) ConfigStatus(ctx context.Context) (ConfigStatus, error) {
-	const path = "/config/status"
-	if s, err := get[ConfigStatus](ctx, c, c.scoped(path)); !errors.Is(err, ErrNodeOnly) {
-		return s, err
-	}
-	return get[ConfigStatus](ctx, c, path) // an agent before 0.3
+	return get[ConfigStatus](ctx, c, c.scoped("/config/status"))
 }
 
 // Reload asks the agent to reload its configuration. Invalid files do not cause an error: the status is
@@ -131,8 +126,7 @@ type DefinedValue struct {
 	Sum string `json:"sum,omitempty"`
 }
 
-// Definitions returns the configuration values of the agent's jobs. Agents before version 0.3 respond with
-// 404.
+// Definitions returns the configuration values of the agent's jobs.
 func (c *Client) Definitions(ctx context.Context) (Definitions, error) {
 	return get[Definitions](ctx, c, "/config/jobs")
 }
@@ -148,7 +142,7 @@ type JobDefinition struct {
 	Values  []DefinedValue `json:"values"`            // without built-in defaults and sums
 }
 
-// JobDefinition returns all configuration values of one job. Agents before version 0.5 respond with 404.
+// JobDefinition returns all configuration values of one job.
 func (c *Client) JobDefinition(ctx context.Context, job string) (JobDefinition, error) {
 	return get[JobDefinition](ctx, c, jobPath(job, "definition"))
 }

@@ -14,7 +14,7 @@ var ErrNotAgent = errors.New("the response is not from a yacron2 agent")
 // ErrorBody is the JSON form of an error answer.
 type ErrorBody struct {
 	Error string `json:"error"`
-	// Code identifies some errors for programs. Agents before version 0.4 send none.
+	// Code identifies some errors for programs.
 	Code string `json:"code,omitempty"`
 }
 

@@ -76,7 +76,7 @@ type Condition struct {
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
 
-	// These fields are set only for problems. Agents before 0.5 do not send them.
+	// These fields are set only for problems.
 	Code   string   `json:"code,omitempty"`
 	Node   string   `json:"node,omitempty"`   // the affected node; Detail names any others
 	RunID  string   `json:"run_id,omitempty"` // the run that caused the problem
@@ -86,10 +86,10 @@ type Condition struct {
 
 	// Group is as in OpenProblem. It is absent if the condition covers hosts with different errors.
 	Group string `json:"group,omitempty"`
-	// ErrorLine is the line of the error output that explains the failure. Agents before 0.10 do not send it.
+	// ErrorLine is the line of the error output that explains the failure.
 	ErrorLine string `json:"error_line,omitempty"`
 
-	// Rerun is set if Command runs past firings again. Agents before 0.10 do not send it.
+	// Rerun is set if Command runs past firings again.
 	Rerun *Rerun `json:"rerun,omitempty"`
 
 	// BlockedBy names the earlier job for ConditionBlocked, unless the token may not see that job.

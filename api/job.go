@@ -105,7 +105,7 @@ type Job struct {
 	LastError string `json:"last_error,omitempty"`
 	// PausedOn lists the pauses that apply to individual nodes, sorted by node.
 	PausedOn []Pause `json:"paused_on,omitempty"`
-	// Health is the agent's overall assessment of the job. Agents before 0.4 do not send it.
+	// Health is the agent's overall assessment of the job.
 	Health *JobHealth `json:"health,omitempty"`
 }
 
@@ -183,11 +183,11 @@ type Run struct {
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // for the largest process; known only if it exceeds the agent's own usage
 	OutputLines uint64   `json:"output_lines,omitempty"`  // the number of captured lines; 0 if unknown
 	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and the kernel killed a process for lack of memory
-	// ErrorLine is the line of a failed run's output that explains the failure. Nodes before 0.10 do not record it.
+	// ErrorLine is the line of a failed run's output that explains the failure.
 	ErrorLine string `json:"error_line,omitempty"`
 
 	Values *Values `json:"values,omitempty"`
-	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling, which agents before 0.10 only estimate.
+	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling.
 	PollUntil Instant `json:"poll_until,omitzero"`
 }
 

@@ -20,8 +20,7 @@ type JobGroup struct {
 	Running         int  `json:"running"` // on how many hosts
 }
 
-// GroupedJobs returns the jobs of all nodes, with a summary in place of the jobs that many hosts have. Agents before 0.9
-// answer with 404.
+// GroupedJobs returns the jobs of all nodes, with a summary in place of the jobs that many hosts have.
 func (c *Client) GroupedJobs(ctx context.Context) (GroupedJobs, error) {
 	return get[GroupedJobs](ctx, c, "/job-groups")
 }

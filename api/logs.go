@@ -79,8 +79,7 @@ func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(L
 }
 
 // WholeLogs streams the complete stored output of a run on any node, from its first line. If follow is set, it
-// returns when the run ends. Otherwise it returns after the output that exists so far. Agents before 0.3
-// answer as for RunLogs.
+// returns when the run ends. Otherwise it returns after the output that exists so far.
 func (c *Client) WholeLogs(ctx context.Context, job, run string, follow bool, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", strconv.FormatBool(follow)), "", take)
 }

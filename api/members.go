@@ -7,8 +7,7 @@ type RosterMember struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Vote    bool   `json:"vote"`
-	// Role is RoleVoter or RoleWorker, as an operator has chosen. A voter may still wait for its vote. Agents before
-	// 0.4 do not send it.
+	// Role is RoleVoter or RoleWorker, as an operator has chosen. A voter may still wait for its vote.
 	Role string `json:"role,omitempty"`
 	// Version is the member's yacron2 version. It is absent if the member has not answered since the agent
 	// started.

@@ -12,7 +12,7 @@ type Overview struct {
 	Chained []string `json:"chained,omitempty"`
 }
 
-// Overview returns the number of jobs, and the jobs that need attention. Agents before 0.6 answer with 404.
+// Overview returns the number of jobs, and the jobs that need attention.
 func (c *Client) Overview(ctx context.Context) (Overview, error) {
 	return get[Overview](ctx, c, "/overview")
 }
@@ -23,7 +23,7 @@ type RemovedRun struct {
 	RunningRun
 }
 
-// RemovedRuns returns the runs on all nodes that have outlived their jobs. Agents before 0.9 answer with 404.
+// RemovedRuns returns the runs on all nodes that have outlived their jobs.
 func (c *Client) RemovedRuns(ctx context.Context) ([]RemovedRun, error) {
 	return get[[]RemovedRun](ctx, c, "/removed-runs")
 }

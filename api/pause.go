@@ -54,12 +54,12 @@ func (c *Client) Resume(ctx context.Context, job string) error {
 
 // PauseAll pauses a job on all nodes of the cluster, replacing any earlier cluster-wide pause.
 func (c *Client) PauseAll(ctx context.Context, job string, request PauseRequest) (ClusterPause, error) {
-	return c.postAll(ctx, job, "pause", request)
+	return post[ClusterPause](ctx, c, jobPath(job, "pause", "scope", ScopeCluster), request)
 }
 
 // ResumeAll ends the pauses of a job on all nodes of the cluster.
 func (c *Client) ResumeAll(ctx context.Context, job string) (ClusterPause, error) {
-	return c.postAll(ctx, job, "resume", nil)
+	return post[ClusterPause](ctx, c, jobPath(job, "resume", "scope", ScopeCluster), nil)
 }
 
 // PauseMatching pauses all jobs whose names match a pattern, on all nodes of the cluster. Each * in the
@@ -71,14 +71,4 @@ func (c *Client) PauseMatching(ctx context.Context, pattern string, request Paus
 // ResumeMatching undoes PauseMatching for the same pattern. Individually paused jobs stay paused.
 func (c *Client) ResumeMatching(ctx context.Context, pattern string) (ClusterPause, error) {
 	return post[ClusterPause](ctx, c, withQuery("/resume", "match", pattern), nil)
-}
-
-// postAll sends a cluster-wide request. An old agent would apply it to its own node only, so a read-only
-// request checks for support first.
-func (c *Client) postAll(ctx context.Context, job, action string, content any) (ClusterPause, error) {
-	all := c.AllNodes()
-	if _, err := all.Job(ctx, job); err != nil {
-		return ClusterPause{}, err
-	}
-	return post[ClusterPause](ctx, c, all.scoped(jobPath(job, action)), content)
 }

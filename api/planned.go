@@ -36,14 +36,12 @@ type PlannedResult struct {
 	Warning string `json:"warning,omitempty"`
 }
 
-// PlannedPeriods returns the planned periods that lie ahead or are in effect, sorted by their start. Agents before 0.10
-// answer with 404.
+// PlannedPeriods returns the planned periods that lie ahead or are in effect, sorted by their start.
 func (c *Client) PlannedPeriods(ctx context.Context) ([]PlannedPeriod, error) {
 	return get[[]PlannedPeriod](ctx, c, "/planned")
 }
 
-// PlanPeriod plans a pause or a silence, replacing any period with the same identity. The agent refuses with status 409
-// while a connected node runs a version before 0.10.
+// PlanPeriod plans a pause or a silence, replacing any period with the same identity.
 func (c *Client) PlanPeriod(ctx context.Context, period PlannedPeriod) (PlannedResult, error) {
 	return post[PlannedResult](ctx, c, "/planned", period)
 }

@@ -32,7 +32,7 @@ type OpenProblem struct {
 	// Repair says what to do. It is absent if Cause already includes the remedy.
 	Repair string `json:"repair,omitempty"`
 	// Group is equal for the problems of different hosts that have the same error. The value has no other meaning, and
-	// can change with the agent's version. Agents before 0.10 do not send it.
+	// can change with the agent's version.
 	Group string `json:"group,omitempty"`
 
 	SelfReported bool `json:"self_reported,omitempty"` // Node says this about itself
@@ -42,8 +42,7 @@ type OpenProblem struct {
 	Silenced     bool `json:"silenced,omitempty"`      // a Silence covers the problem
 }
 
-// Problems returns the open problems on all nodes, optionally filtered by kind. Agents before 0.5 answer with
-// 404.
+// Problems returns the open problems on all nodes, optionally filtered by kind.
 func (c *Client) Problems(ctx context.Context, kinds ...string) ([]OpenProblem, error) {
 	return get[[]OpenProblem](ctx, c, withQuery("/problems", "kind", strings.Join(kinds, ",")))
 }

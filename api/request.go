@@ -116,6 +116,9 @@ func (c *Client) readBody(ctx context.Context, path string, resp *http.Response)
 // upload. An unsuccessful response is an *Error unless its status is expected, and a connection failure an
 // *UnreachableError.
 func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any, expected ...int) (resp *http.Response, err error) {
+	if err := c.checkBefore(ctx, method); err != nil {
+		return nil, err
+	}
 	var body []byte
 	var sent io.Reader
 	if file, ok := content.(upload); ok {
@@ -141,19 +144,19 @@ func (c *Client) open(ctx context.Context, method, path string, headers map[stri
 			req.Header.Set(name, value)
 		}
 	}
-	switch resp, err = c.http.Do(req); {
-	case err != nil:
+	if resp, err = c.http.Do(req); err != nil {
 		return nil, c.unreachable(ctx, err)
-	case slices.Contains(expected, resp.StatusCode):
-	case resp.StatusCode < 200 || resp.StatusCode > 299:
+	}
+	if err := c.checkResponse(ctx, resp); err != nil {
+		_ = resp.Body.Close()
+		return nil, err
+	}
+	if failed := resp.StatusCode < 200 || resp.StatusCode > 299; failed && !slices.Contains(expected, resp.StatusCode) {
 		defer resp.Body.Close()
 		if body, err = io.ReadAll(io.LimitReader(resp.Body, maxErrorSize)); err != nil {
 			return nil, c.unreachable(ctx, err)
 		}
 		return nil, &Error{Method: method, Path: path, StatusCode: resp.StatusCode, Body: string(body)}
-	case resp.Request.URL.Query().Has("scope") && resp.Header.Get(HeaderScope) == "": // the agent ignored it
-		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s: %w", c.address, ErrNodeOnly)
 	}
 	return resp, nil
 }

@@ -15,13 +15,11 @@ type Next struct {
 	Schedule string     `json:"schedule"`
 	Timezone NullString `json:"timezone"`
 	Firings  []Firing   `json:"firings"`
-	// ConcurrencyPolicy applies to a firing while the job is running: Allow, Forbid or Replace; ""
-	// from an older agent.
+	// ConcurrencyPolicy applies to a firing while the job is running: Allow, Forbid or Replace.
 	ConcurrencyPolicy string `json:"concurrencyPolicy"`
 	// Owed holds past firings that are still to run, as in Job.
 	Owed *Owed `json:"owed,omitempty"`
-	// DayMatch says how the two day fields of the schedule combine: and, or; "" from an
-	// older agent.
+	// DayMatch says how the two day fields of the schedule combine: and, or.
 	DayMatch string `json:"dayMatch"`
 }
 

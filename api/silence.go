@@ -41,7 +41,7 @@ type SilenceResult struct {
 	Warning string `json:"warning,omitempty"`
 }
 
-// Silences returns the silences that are in effect. Agents before 0.7 answer with 404.
+// Silences returns the silences that are in effect.
 func (c *Client) Silences(ctx context.Context) ([]Silence, error) {
 	return get[[]Silence](ctx, c, "/silences")
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 )
 
@@ -17,19 +16,19 @@ const (
 const (
 	StartForbidden   = "running"   // concurrencyPolicy Forbid prevents it until another run has ended
 	StartUnconfirmed = "unsettled" // the cluster may have stored the request, so the other jobs of RepeatJobs may start
-	StartExcluded    = "excluded"  // the job may not run on that node; since version 0.5
+	StartExcluded    = "excluded"  // the job may not run on that node
+	StartRefused     = "refused"   // that node does not accept requests from other nodes
 )
 
 // Start is the response to POST /jobs/{name}/start.
 type Start struct {
 	State string `json:"state"` // started, waiting or failed
-	// RunID identifies the run in the history. It is empty if concurrencyPolicy prevented the run, or if the
-	// agent is too old to send it.
+	// RunID identifies the run in the history. It is empty if concurrencyPolicy prevented the run.
 	RunID  string `json:"run_id,omitempty"`
 	Reason string `json:"reason,omitempty"` // in words; "" if it started
-	// Code classifies some failures; absent for others, and before version 0.3.
+	// Code classifies some failures; absent for others.
 	Code string `json:"code,omitempty"`
-	// Node is where the job runs; absent from an agent of version 0.1.
+	// Node is where the job runs.
 	Node string `json:"node,omitempty"`
 	// Firing is the instant of the firing or round; absent for a plain start.
 	Firing Instant `json:"firing,omitzero"`
@@ -51,7 +50,7 @@ type StartRequest struct {
 const OwnerNode = "owner"
 
 // StartWith is like StartRun, but sets parameter values and starts the job on the given node. An empty node
-// means the connected agent. Version 0.1 agents ignore the node and the parameters.
+// means the connected agent.
 func (c *Client) StartWith(ctx context.Context, job, node string, parameters map[string]string) (Start, error) {
 	return post[Start](ctx, c, jobPath(job, "start", "node", node), StartRequest{parameters})
 }
@@ -63,7 +62,6 @@ func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) 
 }
 
 // StartFiring runs a past firing on the agent. A firing that has already run is repeated only if again is set.
-// A version 0.1 agent responds as if the job did not exist.
 func (c *Client) StartFiring(ctx context.Context, job string, at time.Time, again bool) (Start, error) {
 	return c.StartFiringWith(ctx, job, at, again, nil)
 }
@@ -78,8 +76,7 @@ func (c *Client) StartFiringWith(ctx context.Context, job string, at time.Time, 
 }
 
 // RepeatJobs runs several jobs of a round again, and then runs each dependent step once. The result describes
-// the first job. The other jobs are repeated only if Start.Together is set, because agents before 0.3 ignore
-// them.
+// the first job. The other jobs are repeated only if Start.Together is set.
 func (c *Client) RepeatJobs(ctx context.Context, at time.Time, job string, others ...string) (Start, error) {
 	params := []string{"again", "true"}
 	for _, name := range others {
@@ -92,7 +89,7 @@ func firingPath(job string, at time.Time, params []string) string {
 	return jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...)
 }
 
-// CancelRetries drops the pending retries of a job. The status is 409 if there are none, and 404 before version 0.3.
+// CancelRetries drops the pending retries of a job. The status is 409 if there are none.
 func (c *Client) CancelRetries(ctx context.Context, job string) error {
 	return c.act(ctx, jobPath(job, "retries/cancel"), nil)
 }
@@ -102,14 +99,7 @@ func (c *Client) start(ctx context.Context, path string, parameters map[string]s
 	if len(parameters) > 0 {
 		content = StartRequest{parameters}
 	}
-	body, err := c.do(ctx, http.MethodPost, path, "application/json", content)
-	switch {
-	case err != nil:
-		return Start{}, err
-	case len(body) == 0: // older agents respond without a body
-		return Start{State: StartStarted}, nil
-	}
-	return decode[Start](c.address+path, body)
+	return post[Start](ctx, c, path, content)
 }
 
 // ReportAnswer is the result of sending a test report.
@@ -128,13 +118,13 @@ type ReportAnswer struct {
 }
 
 // TestReports makes the agent send a test report to each of a job's receivers, and returns the
-// results. It takes up to a minute. Agents older than 0.2 respond with 404.
+// results. It takes up to a minute.
 func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
 }
 
 // TestOnProblem is like TestReports, but for the receivers of onProblem. If node is empty, the test comes from
-// the node that sends the real reports. Agents older than 0.5 respond with 404.
+// the node that sends the real reports.
 func (c *Client) TestOnProblem(ctx context.Context, node string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, withQuery("/test-reports", "node", node), nil)
 }

@@ -16,7 +16,7 @@ type Why struct {
 	Delay     float64 `json:"delay,omitempty"`
 	DelayNode string  `json:"delay_node,omitempty"`
 	// OnNode is set if the job runs on every node, and the response covers only the node that the request has named (see
-	// [Client.OnNode]). Agents before 0.9 answer for all nodes.
+	// [Client.OnNode]).
 	OnNode string `json:"on_node,omitempty"`
 	// Now says what would happen if the job were due now. It is absent if the request asks about a specific
 	// time.

@@ -33,7 +33,7 @@ jobs were added, changed and removed.`)
 			q.Limit = min(runsPerPage, cmp.Or(max(0, *most-len(list)), runsPerPage))
 			page, err := c.client.Actions(ctx, q)
 			if err != nil {
-				return queryError(err, tooOld("to list actions"))
+				return queryError(err)
 			}
 			list, q.Cursor = append(list, page.Actions...), page.NextCursor
 		}

@@ -156,7 +156,7 @@ const devIntroduction = `This is yacron2 in development mode: one node, everythi
 Its API is on %[1]s. Try, in another terminal:
 
   yacron2 job list              or  curl %[1]s/status
-  yacron2 job run hello         or  curl -X POST %[1]s/jobs/hello/start
+  yacron2 run hello             or  curl -X POST %[1]s/jobs/hello/start
   yacron2 job history hello     or  curl %[1]s/jobs/hello/runs
 
 Ctrl-C stops it. To run your own jobs: yacron2 agent -config-dir DIR

@@ -383,7 +383,7 @@ func TestAgentDoesNotStart(t *testing.T) {
 	run(t, nil, "agent").expect(t, exitFailed, nil, []string{"error: no configuration found: ", "yacron2 agent -dev"})
 }
 
-// The legacy syntax without a command.
+// The Python daemon's command line has no command.
 func TestAgentOldForm(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": goodJobs})
 	p := start(t, "-c", dir, "-l", "DEBUG")

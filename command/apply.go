@@ -72,7 +72,7 @@ Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 		a.status, err = c.client.ApplyStatus(ctx)
 		switch {
 		case err != nil:
-			return ifNotFound(err, tooOld("to apply jobs").withHint("it needs version 0.3 or later"))
+			return err
 		case !a.status.Enabled:
 			return failf("the agent has no apply section").withHint("add apply: {signers: FILE} to the configuration of each node")
 		case a.pinned != "" && a.pinned != a.status.Cluster:
@@ -174,7 +174,7 @@ func (a *applying) apply(ctx context.Context) error {
 
 // propose reads the directory, or the version of -rollback.
 func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, err error) {
-	current, err := definitions(ctx, a.client)
+	current, err := a.client.Definitions(ctx)
 	if err != nil {
 		return p, err
 	}

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"net/http"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -11,9 +10,6 @@ import (
 // sendDryRun has the nodes check what was signed for a dry run. p may be nil.
 func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p *plan) error {
 	result, err := a.client.Apply(ctx, signed)
-	if api.StatusOf(err) == http.StatusBadRequest {
-		return a.explain(err).withHint("agents before version 0.5 refuse every dry run")
-	}
 	err = a.show(applied{result, p}, err, func() { printDryRun(a.Env, result) })
 	return cmp.Or(err, failedIf(!result.Passed))
 }

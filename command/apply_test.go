@@ -108,7 +108,6 @@ func TestApplyFails(t *testing.T) {
 		{[]string{"-format=json", one}, exitMisuse, "requires -auto-approve"},
 		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, exitMisuse, "exactly one directory"},
 		{[]string{"-address", nobody, one}, exitFailed, "is it running?"},
-		{[]string{"-address", serve(t, nil), one}, exitFailed, "too old"},
 		{[]string{"-address", runningAgent(t, oneJob)[envAddress], one}, exitFailed, "no apply section"},
 		{[]string{"-cluster=staging", one}, exitFailed, `not in "staging"`},
 		{[]string{one}, exitFailed, "SSH_AUTH_SOCK is not set"},

@@ -42,7 +42,7 @@ request failed, 2 invalid usage.`)
 		if err == nil && *job != "" && len(result.Jobs) == 0 {
 			return failf("no job with a schedule matches %q", *job).withHint("yacron2 job list shows all jobs")
 		}
-		if err := c.show(&result, queryError(err, tooOld("to audit")), func() { printAudit(c.Env, &result, *all || *job != "") }); err != nil {
+		if err := c.show(&result, queryError(err), func() { printAudit(c.Env, &result, *all || *job != "") }); err != nil {
 			return err
 		}
 		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))

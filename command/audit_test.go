@@ -41,7 +41,6 @@ func TestAudit(t *testing.T) {
 	answer.Jobs = nil
 	audit("-job=typo").expect(t, exitFailed, nil, []string{`no job with a schedule matches "typo"`})
 	audit("-from=soon").expect(t, exitMisuse, nil, []string{"-from"})
-	run(t, map[string]string{envAddress: serve(t, nil)}, "audit").expect(t, exitFailed, nil, []string{"too old to audit"})
 	run(t, map[string]string{envAddress: nobody}, "audit").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
 }
 
@@ -62,7 +61,7 @@ func TestActions(t *testing.T) {
 }
 
 func TestAuditShowsItsProgressOnlyOnATerminal(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "event: progress\ndata: {\"done\": 1, \"total\": 4, \"records\": 70}\n\nevent: end\ndata: {\"audit\": {}}\n\n")
 	}))

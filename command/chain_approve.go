@@ -34,7 +34,7 @@ waiting rounds.`)
 				return err
 			}
 		}
-		if err := c.client.Decide(ctx, c.job, request); err != nil || request.Firing.IsZero() { // an older agent has chosen
+		if err := c.client.Decide(ctx, c.job, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
 			return c.confirm(done, err)
 		}
 		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))

@@ -22,7 +22,7 @@ func TestApproveAsksOnATerminal(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("terminal=%t answer=%q", test.terminal, test.answer), func(t *testing.T) {
 			decisions := make(chan string, 1)
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 				if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
 					decisions <- string(body)
 				}

@@ -115,7 +115,7 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 }
 
 // repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job has values or is
-// refused, or the agent is older than 0.3. values is the result of valuesForRepeat.
+// refused. values is the result of valuesForRepeat.
 func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, values map[string]map[string]string) (code int) {
 	for i, name := range names {
 		c.job = name // for the messages

@@ -61,7 +61,7 @@ func (p pastRounds) valuesOf(first api.Step) map[string]string {
 	return values
 }
 
-// starterOf returns the "job run" of a first job.
+// starterOf returns the "run" of a first job.
 func (p pastRounds) starterOf(first api.Step) *jobRun {
 	own := *p.command
 	own.job = first.Name

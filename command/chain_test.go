@@ -73,8 +73,8 @@ func TestChainRetryStartsABlockedStepOnlyOnRequest(t *testing.T) {
 	run(t, env, "chain", "retry", "b", "-from", "b", "-at", "2026-03-01T12:00:00Z").expect(t, exitOK, []string{"Started b"}, nil)
 }
 
-// Version 0.2.0 repeats one job per request.
-func TestChainRetryOfBranchesOnAnOlderAgent(t *testing.T) {
+// The agent does not always repeat the other jobs with the first one.
+func TestChainRetryOfBranchesOneByOne(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, map[string]any{
 		"/jobs/a/chain": api.Chain{Firing: api.At(noon), Steps: []api.Step{{Name: "a", State: api.StepFailed}, {Name: "b", State: api.StepLost}}},
 		"/jobs/a/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted},

@@ -59,7 +59,7 @@ func TestChainRunWaitDoesNotCallARejectedRoundASuccess(t *testing.T) {
 func serveRound(t *testing.T, states ...[]api.Step) map[string]string {
 	t.Helper()
 	var requests atomic.Int64
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		var answer any = api.Start{State: api.StartStarted, Node: "n", Firing: api.At(noon)}
 		if r.Method == http.MethodGet {
 			steps := states[min(int(requests.Add(1)), len(states))-1]

@@ -98,9 +98,18 @@ func (c *command) connect() (err error) {
 	}
 	c.client, err = api.NewClient(api.ClientConfig{
 		Address: address, Token: token, CAFile: c.caFile, CAPEM: string(caPEM),
-		UserAgent: api.CommandLine + version.Version,
+		UserAgent: api.CommandLine + version.Version, CheckVersion: checkAgentVersion,
 	})
 	return err
+}
+
+// checkAgentVersion refuses an agent whose answers this program may misread.
+func checkAgentVersion(agent string) error {
+	if version.Supports(agent) {
+		return nil
+	}
+	return failf("the agent has version %s, but this command has version %s and works only with agents from %s up to that version", agent, version.Version, version.Oldest).
+		withHint("use the yacron2 program of the agent's version, such as the one on its host")
 }
 
 // ownerToken returns the token that an agent has left beside its socket, or "" if this account cannot read one.
@@ -118,31 +127,19 @@ func (c *command) fetchJobs(ctx context.Context, q api.JobQuery) ([]api.Job, err
 		return nil, err
 	}
 	defer c.client.Close()
-	return queryJobs(ctx, c.client, q)
+	return c.client.QueryJobs(ctx, q)
 }
 
-// clusterFlag adds the -cluster option, which includes all nodes. By default, tables include all nodes and JSON
-// output includes only the connected node.
+// clusterFlag adds the -cluster option, with which a query can be limited to the connected node.
 func (c *command) clusterFlag() {
-	c.flags.toggle("cluster", "Include all nodes of the cluster. This is the default except for JSON output; use -cluster=false for the connected node only.",
-		func(on bool) { c.cluster = &on })
+	c.flags.toggle("cluster", "Include all nodes of the cluster. This is the default; use -cluster=false for the connected node only.",
+		func(on bool) { c.nodeOnly = !on })
 }
 
-// nodeOnly reports whether the options ask about the connected node alone.
-func (c *command) nodeOnly() bool {
-	return c.cluster != nil && !*c.cluster || c.cluster == nil && c.format == formatJSON
-}
-
-// queryScoped queries jobs, with cluster scope if the options request it or the output is a table. An agent that
-// lacks cluster scope answers for its own node, unless -cluster is given.
-func queryScoped[T any](c *command, query func(*api.Client) (T, error)) (T, error) {
-	if c.nodeOnly() {
-		return query(c.client)
+// scopedClient returns the client for the nodes that -cluster selects.
+func (c *command) scopedClient() *api.Client {
+	if c.nodeOnly {
+		return c.client
 	}
-	answer, err := query(c.client.AllNodes())
-	if c.cluster == nil && errors.Is(err, api.ErrNodeOnly) {
-		c.hintf("%s: showing only its own node", api.ErrNodeOnly)
-		return query(c.client)
-	}
-	return answer, err
+	return c.client.AllNodes()
 }

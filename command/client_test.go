@@ -1,9 +1,20 @@
 package command
 
 import (
+	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 func TestAgentAddress(t *testing.T) {
@@ -21,5 +32,50 @@ func TestAgentAddress(t *testing.T) {
 	}
 	if got := agentAddress("http://db1:8080", socket); got != "http://db1:8080" {
 		t.Errorf("a configured address: %q", got)
+	}
+}
+
+func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
+	const reads, changes = "job list", "snapshot restore"
+	file := filepath.Join(t.TempDir(), "snapshot")
+	require.NoError(t, os.WriteFile(file, []byte("data"), 0o600))
+	for _, c := range []struct {
+		version     string
+		sendsHeader bool
+		line        string
+		code        int
+		asked       string
+	}{
+		{version.Version, true, reads, exitOK, "GET /jobs, GET /removed-runs"},
+		{version.Version, true, changes, exitOK, "GET /version, POST /snapshot/restore"},
+		{"0.10.0", false, reads, exitOK, "GET /jobs, GET /version, GET /removed-runs"},
+		{"0.10.0", false, changes, exitOK, "GET /version, POST /snapshot/restore"},
+		{"0.9.0", false, reads, exitFailed, "GET /jobs, GET /version"},
+		{"0.9.0", false, changes, exitFailed, "GET /version"},
+		{"0.9.0", false, "pause j", exitFailed, "GET /jobs/j, GET /version"},
+		{"0.9.0", false, "status", exitTrouble, "GET /cluster, GET /version"},
+		{"0.99.0", true, "cancel j", exitFailed, "GET /jobs/j"},
+	} {
+		var asked []string
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			asked = append(asked, r.Method+" "+r.URL.Path)
+			if c.sendsHeader {
+				w.Header().Set(api.HeaderVersion, c.version)
+			}
+			answer, ok := map[string]string{"/version": c.version, "/jobs": "[]", "/removed-runs": "[]", "/snapshot/restore": "{}"}[r.URL.Path]
+			if !ok {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			_, _ = io.WriteString(w, answer)
+		}))
+		args := strings.Fields(c.line)
+		if c.line == changes {
+			args = append(args, file)
+		}
+		r := run(t, map[string]string{envAddress: server.URL}, args...)
+		server.Close()
+		assert.Equal(t, c.code, r.code, "exit code of %s with an agent of %s: %s", c.line, c.version, r.err)
+		assert.Equal(t, c.asked, strings.Join(asked, ", "), "requests of %s to an agent of %s", c.line, c.version)
+		assert.Equal(t, c.code != exitOK, strings.Contains(r.err, "the agent has version "+c.version), "whether %s names the version: %s", c.line, r.err)
 	}
 }

@@ -27,7 +27,7 @@ func changeError(err error) error {
 	case response.StatusCode == http.StatusConflict, response.StatusCode == http.StatusServiceUnavailable:
 		return failf("%s", response.Message())
 	}
-	return ifNotFound(err, tooOld("to change members"))
+	return err
 }
 
 // warnBehind warns about the members that were not reached, and so still accept the old key of the named node.

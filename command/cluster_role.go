@@ -14,8 +14,7 @@ Turns a running or dead voter into a worker, which does not vote. The node stays
 a member, and its running jobs continue. A worker runs a Leader or PreferLeader
 job only if the job's nodes setting lists the worker's name or one of its tags.
 
-The change is refused if no majority of the remaining voters is reachable, or if
-a member runs version 0.3.`+adminHelp)
+The change is refused if no majority of the remaining voters is reachable.`+adminHelp)
 	force := c.flags.Bool("force", false, "Allow the demotion of one of three voters. The cluster then has a single voter until three nodes can vote again.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {

@@ -109,7 +109,6 @@ func TestClusterChanges(t *testing.T) {
 	run(t, env, "cluster", "invite", "-list").expect(t, exitOK, []string{"b", "2026-03-01"}, nil)
 	run(t, env, "cluster", "invite", "-revoke", "b").expect(t, exitOK, []string{"revoked"}, nil)
 	run(t, env, "cluster", "remove", "c").expect(t, exitOK, []string{"c is removed"}, []string{"old key of c", ": d, e"})
-	run(t, env, "cluster", "recover").expect(t, exitFailed, nil, []string{"too old"})
 	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove",
 		"invite -reusable b*", "invite -confined b*", "invite -max 3 b", "invite -confined -reusable -max 0 b*", "invite -list -tags a",
 		"invite -remove-after 0 b", "invite -if-needed -replace b", "invite -if-needed -list", "tag b", "tag b web eu", "leave b"} {

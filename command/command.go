@@ -21,11 +21,11 @@ type command struct {
 	flags    flagSet
 	run      action
 
-	args    []string // positional arguments
-	job     string   // the argument of a command that takes a job
-	format  string
-	csv     bool  // -format may be csv
-	cluster *bool // -cluster; nil: not given
+	args     []string // positional arguments
+	job      string   // the argument of a command that takes a job
+	format   string
+	csv      bool // -format may be csv
+	nodeOnly bool // -cluster=false
 	connection
 
 	misuseFails bool // invalid usage gives exitFailed, because exitMisuse has another meaning

@@ -66,16 +66,12 @@ func commands(env Env) (list []*command) {
 	add("apply", sectionCluster, argPaths, applyCommand)
 	add("report", "", argSubcommand, group("Test notifications"))
 	add("report test", sectionCluster, argJobs, reportTestCommand)
-	add("job", "", argSubcommand, group("Inspect, start, cancel and pause jobs"))
+	add("job", "", argSubcommand, group("Inspect and try jobs"))
 	add("job list", sectionCluster, argNone, jobListCommand)
 	add("job show", sectionCluster, argJob, jobShowCommand)
 	add("job history", sectionCluster, argJob, jobHistoryCommand)
 	add("job logs", sectionCluster, argJob, jobLogsCommand)
-	add("job run", sectionCluster, argJob, jobRunCommand)
 	add("job try", sectionFiles, argJob, jobTryCommand)
-	add("job cancel", sectionCluster, argJob, jobCancelCommand)
-	add("job pause", sectionCluster, argJobs, jobPauseCommand)
-	add("job resume", sectionCluster, argJobs, jobResumeCommand)
 	add("chain", "", argSubcommand, group("Inspect, start, retry and approve chains of jobs"))
 	add("chain list", sectionCluster, argNone, chainListCommand)
 	add("chain show", sectionCluster, argJob, chainShowCommand)
@@ -143,6 +139,9 @@ func Run(args []string, env Env) int {
 	program.Autocomplete = completes // otherwise there would be options that edit the user's files
 	for _, c := range all {
 		program.Commands[c.name] = func() (cli.Command, error) { return c, nil }
+		if slices.Contains(jobAliases, c.name) {
+			program.Commands["job "+c.name] = program.Commands[c.name]
+		}
 	}
 	if name := program.Subcommand(); !completes && name != "" && program.Commands[name] == nil {
 		return root.report(usagef("unknown command %q%s", name, suggestCommand(all, "", name)))
@@ -153,6 +152,9 @@ func Run(args []string, env Env) int {
 	}
 	return code
 }
+
+// jobAliases are the commands that may also be typed after "job".
+var jobAliases = []string{"run", "cancel", "pause", "resume"}
 
 // helpFlags request help in any position.
 var helpFlags = []string{"-h", "-help", "--help"}

@@ -123,7 +123,7 @@ func TestNoAgent(t *testing.T) {
 }
 
 func TestToken(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer right" {
 			http.Error(w, "401: Unauthorized", http.StatusUnauthorized)
 			return
@@ -184,5 +184,12 @@ func TestCommandsAreDocumented(t *testing.T) {
 		if e.section != "" && !strings.Contains(string(page), "`"+e.name) {
 			t.Errorf("%s is not on the page", e.name)
 		}
+	}
+}
+
+func TestJobAliases(t *testing.T) {
+	for _, name := range jobAliases {
+		assert.Equal(t, runHelp(name, "-help"), runHelp("job", name, "-help"), "help of job %s", name)
+		assert.NotContains(t, runHelp("-help").out, "job "+name, "overview")
 	}
 }

@@ -32,7 +32,7 @@ func TestCompletion(t *testing.T) {
 		"yacron2 mem":                       "members",
 		"yacron2 job ":                      "cancel history list logs pause resume run show try",
 		"yacron2 tls c":                     "ca cert",
-		"yacron2 job run ":                  "digest epoch feed",
+		"yacron2 run ":                      "digest epoch feed",
 		"yacron2 job logs f":                "feed",
 		"yacron2 leader -s":                 "-self",
 		"yacron2 members -format ":          "json table",
@@ -52,7 +52,7 @@ func TestCompletion(t *testing.T) {
 			return got == want
 		})
 	}
-	if got := completions(t, nobody, "yacron2 job run "); len(got) > 0 {
+	if got := completions(t, nobody, "yacron2 run "); len(got) > 0 {
 		t.Errorf("without an agent there are jobs: %q", got)
 	}
 }

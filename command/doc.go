@@ -12,27 +12,27 @@
 //
 // # Files
 //
-// A command is in the file of the same name: "members" is in members.go, and "job run" is in
-// job_run.go. A large command continues in files with the same prefix, and small subcommands share
+// A command is in the file of the same name: "members" is in members.go, and "job list" is in
+// job_list.go. A large command continues in files with the same prefix, and small subcommands share
 // the file of their group, such as job.go. These are the exceptions:
 //
 //	cluster_setup.go   the code that "cluster init" and "cluster join" share
 //	cluster_change.go  "cluster remove", "cluster leave" and "cluster recover"
 //	cluster_role.go    "cluster promote", "cluster demote" and "cluster tag"
-//	job_run.go         "run" and "job run"
-//	job_cancel.go      "cancel" and "job cancel"
-//	job_pause.go       "pause", "resume", "job pause" and "job resume"
+//	job_run.go         "run"
+//	job_cancel.go      "cancel"
+//	job_pause.go       "pause" and "resume"
 //	commands.go        "version"
 //
 // Parsing and running a command:
 //
-//	command.go     the type command, which parses the arguments and prints the help
-//	flags.go       option types for lists, times and durations
-//	time_bound.go  the ends of a time range, where a date stands for a whole day
-//	suggest.go     suggestions for unknown commands, options and names
-//	errors.go      exit codes, and errors with hints
-//	env.go         Env, and printing to its streams
-//	legacy.go      the options that older versions accepted without a command
+//	command.go         the type command, which parses the arguments and prints the help
+//	flags.go           option types for lists, times and durations
+//	time_bound.go      the ends of a time range, where a date stands for a whole day
+//	suggest.go         suggestions for unknown commands, options and names
+//	errors.go          exit codes, and errors with hints
+//	env.go             Env, and printing to its streams
+//	daemon_options.go  the command line of the Python daemon, such as -c DIR
 //
 // Code that several commands share:
 //
@@ -42,7 +42,6 @@
 //	hosts.go         choosing a host when several have a job of the same name
 //	planned.go       when a pause or a silence applies, and the periods that begin later
 //	parameters.go    checking the values of job parameters
-//	legacy_agent.go  support for agents that run an older version
 //	systemd.go       readiness and watchdog messages from "agent" to systemd
 //
 // Formatting the output:

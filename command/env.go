@@ -20,7 +20,7 @@ type Env struct {
 	Getenv         func(string) string
 	Now            func() time.Time
 	// ConfigDirs are the default folders: the first with configuration files is used, else
-	// the first that exists. The last is that of older versions.
+	// the first that exists. The last is that of the Python daemon.
 	ConfigDirs []string
 	// Socket is tried if no address is given; "" for none.
 	Socket string

@@ -17,7 +17,7 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 		"/ready":          api.Health{OK: true},
 		"/node":           api.Node{},
 		"/config/status":  api.ConfigStatus{},
-		"/jobs":           []api.Job{job},
+		"/overview":       api.Overview{Notable: []api.Job{job}},
 		"/jobs/load":      job,
 		"/jobs/load/why":  api.Why{Name: "load", Runs: []api.Run{failure}},
 		"/jobs/load/runs": api.Runs{Name: "load", Runs: []api.Run{failure}},

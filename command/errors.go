@@ -108,16 +108,6 @@ func (c *command) explain(err error) *failure {
 	return failf("request failed: %s", response.Message())
 }
 
-// orTooOld explains a 404 for a job that exists: the agent does not have the route for the action.
-func (c *command) orTooOld(ctx context.Context, err error, action string) error {
-	if api.StatusOf(err) == http.StatusNotFound {
-		if jobs, _ := queryJobs(ctx, c.client, api.JobQuery{Name: c.job}); len(jobs) > 0 {
-			return tooOld("to " + action)
-		}
-	}
-	return err
-}
-
 // ifNotFound returns explained in place of a 404, and otherwise err, which may be nil.
 func ifNotFound(err error, explained *failure) error {
 	if api.StatusOf(err) == http.StatusNotFound {
@@ -126,15 +116,12 @@ func ifNotFound(err error, explained *failure) error {
 	return err
 }
 
-// tooOld is the failure of an agent that lacks the route for an action.
-func tooOld(action string) *failure { return failf("the agent is too old %s", action) }
-
-// queryError explains the answers to a query whose options are invalid, or whose route the agent does not have.
-func queryError(err error, noRoute *failure) error {
+// queryError turns the answer to a query with invalid options into a usage error.
+func queryError(err error) error {
 	if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
 		return usagef("%s", refused.Message())
 	}
-	return ifNotFound(err, noRoute)
+	return err
 }
 
 // failedIf returns exitFailed as an error if failed is true.

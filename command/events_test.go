@@ -48,7 +48,7 @@ func someEvents() []api.Event {
 
 func TestEvents(t *testing.T) {
 	var asked, after string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/events" {
 			http.NotFound(w, r)
 			return

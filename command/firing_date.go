@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -177,7 +176,7 @@ func (c *command) archivedFirings(ctx context.Context, chain *api.Chain, host st
 	var firings []time.Time
 	for _, q := range queries {
 		err := c.forEachRecord(ctx, q, func(r *api.RunRecord) { firings = append(firings, firingsOf(r, due)...) })
-		if err != nil && api.StatusOf(err) != http.StatusNotFound { // A very old agent has no archive.
+		if err != nil {
 			return nil, err
 		}
 	}

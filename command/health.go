@@ -1,11 +1,11 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -19,24 +19,8 @@ var conditionLabels = map[string]string{
 // silencedMark follows the name or the description of a silenced problem.
 const silencedMark = " (silenced)"
 
-// chainedJobs returns the names of the jobs that are part of a chain.
-func chainedJobs(jobs []api.Job) map[string]bool {
-	chained := make(map[string]bool)
-	for _, j := range jobs {
-		for _, before := range j.After {
-			chained[before], chained[j.Name] = true, true
-		}
-	}
-	return chained
-}
-
-// healthOf returns the agent's judgement of a job. An agent before 0.4 sends none, so its entry is judged here.
-func healthOf(j *api.Job, chained bool) *api.JobHealth {
-	if j.Health != nil {
-		return j.Health
-	}
-	return health.VerdictOfEntry(j, chained).Health()
-}
+// healthOf returns the agent's judgement of a job. It is empty if the query has covered only the connected node.
+func healthOf(j *api.Job) *api.JobHealth { return cmp.Or(j.Health, &api.JobHealth{}) }
 
 // listedSteps is the maximum number of blocked steps that are listed by name for a condition.
 const listedSteps = 3

@@ -34,7 +34,7 @@ func (c *command) namesakes(ctx context.Context, node string) []api.Job {
 	if err == nil && own.Host == "" && node == "" {
 		return []api.Job{own}
 	}
-	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job})
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
 	return jobs
 }
 
@@ -61,14 +61,13 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 	hosts := hostsOf(jobs)
 	switch {
 	case len(jobs) == 0 || jobs[0].Host == "" || slices.Contains(hosts, node):
-	case jobs[0].Crontab && !jobs[0].Remote && named: // nodes before 0.4 do not show their entries
 	case named && c.asksConfined(ctx):
 		return "", failf(confinedHint)
 	case named:
 		return "", failf("node %s has no job %q of its own", node, c.job).withHint("it exists on %s", namesText(hosts, listedHosts))
 	case len(hosts) == 1:
 		node = textIf(jobs[0].Remote, hosts[0])
-	case jobs[0].Crontab && !jobs[0].Remote: // scripts for 0.3 rely on this default
+	case jobs[0].Crontab && !jobs[0].Remote: // All hosts number their entries in the same way.
 		c.hintf("using the crontab entry on %s; use -node to select one of %s", jobs[0].Host, namesText(hosts, listedHosts))
 	default:
 		return "", usagef("several hosts have their own job %q: %s", c.job, namesText(hosts, listedHosts)).withHint("choose one with -node")
@@ -85,21 +84,12 @@ func (c *command) belongsTo(ctx context.Context, host string) bool {
 	return job.Host == host
 }
 
-// chooseNodeStrictly is like chooseNode, but fails if a node is selected and the agent is older than version 0.4. It
-// is used for requests in which such an agent would ignore the node.
-func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, error) {
+// chooseNamedNode is like chooseNode, for commands in which -node must be the name of a node.
+func (c *command) chooseNamedNode(ctx context.Context, node string) (string, error) {
 	if node == allNodes || node == api.OwnerNode {
 		return "", usagef("-node=%s: must be the name of a node", node)
 	}
-	node, err := c.chooseNode(ctx, node)
-	if node == "" {
-		return "", err
-	}
-	job, err := c.client.AllNodes().Job(ctx, c.job)
-	if err == nil && job.Health == nil {
-		return "", tooOld("for -node")
-	}
-	return node, err
+	return c.chooseNode(ctx, node)
 }
 
 // The help texts of -node in commands that show one job.
@@ -112,7 +102,7 @@ const (
 func (c *command) withHostFlag(usage string, run action) action {
 	node := c.flags.String("node", "", usage)
 	return func(ctx context.Context) error {
-		if _, err := c.chooseNodeStrictly(ctx, *node); err != nil {
+		if _, err := c.chooseNamedNode(ctx, *node); err != nil {
 			return err
 		}
 		return run(ctx)
@@ -121,7 +111,7 @@ func (c *command) withHostFlag(usage string, run action) action {
 
 // unknownJob explains that the connected agent does not have the job in the arguments.
 func (c *command) unknownJob(ctx context.Context) *failure {
-	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job}) // only for the wording
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job}) // only for the wording
 	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Remote }))
 	if len(hosts) > 0 {
 		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
@@ -133,16 +123,10 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, c.knownJobNames(ctx))).withHint("%s", hint)
 }
 
-// knownJobNames returns the names of the jobs of all hosts, as far as the agent's version can tell.
+// knownJobNames returns the names of the jobs of all hosts.
 func (c *command) knownJobNames(ctx context.Context) []string {
-	if grouped, err := c.client.GroupedJobs(ctx); err == nil {
-		return append(jobNames(grouped.Jobs), each(grouped.Groups, func(g api.JobGroup) string { return g.Name })...)
-	}
-	jobs, err := c.client.AllNodes().Jobs(ctx)
-	if err != nil {
-		jobs, _ = c.client.Jobs(ctx)
-	}
-	return jobNames(jobs)
+	grouped, _ := c.client.GroupedJobs(ctx) // only for a suggestion
+	return append(jobNames(grouped.Jobs), each(grouped.Groups, func(g api.JobGroup) string { return g.Name })...)
 }
 
 // asksConfined reports whether the connected agent is known to be a confined worker.
@@ -167,7 +151,7 @@ func withoutName(text, host string) string {
 	return regexp.MustCompile(`\b`+regexp.QuoteMeta(strings.ToValidUTF8(host, ""))+`\b`).ReplaceAllString(text, "")
 }
 
-// policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries, as before 0.4.
+// policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries.
 func policyText(j *api.Job) string {
 	return cmp.Or(textIf(j.Crontab, "crontab"), j.ClusterPolicy)
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -119,7 +118,7 @@ func (c *command) findInheritances(ctx context.Context, job *api.Job, node strin
 	var found []inheritance
 	for _, triggers := range [][]string{{"manual"}, {"retry", "after"}} {
 		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-clockMargin), Trigger: triggers}
-		if err := c.forEachRecord(ctx, query, keepNewest); err != nil && api.StatusOf(err) != http.StatusNotFound { // A very old agent has no archive.
+		if err := c.forEachRecord(ctx, query, keepNewest); err != nil {
 			return nil, err
 		}
 		found = nil

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,12 +14,11 @@ import (
 func jobShowCommand(c *command) action {
 	c.describe("Show one job", "[options] JOB", `
 Shows a job with its current runs and latest result on all nodes, and all keys
-that its files set. With -format=json, prints the response of GET /jobs/JOB,
-which covers other nodes only with -cluster.`)
+that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 	c.clusterFlag()
 	c.formatFlag()
 	return c.withHostFlag(hostFlagUsage, func(ctx context.Context) error {
-		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
+		job, err := c.scopedClient().Job(ctx, c.job)
 		return c.show(&job, err, func() {
 			printJob(c.Env, &job)
 			if !job.Remote {
@@ -36,9 +34,6 @@ var keysInSummary = []string{"command", "schedule", "after", "description"}
 // printDefinition prints the other keys of the job in the arguments.
 func (c *command) printDefinition(ctx context.Context) {
 	d, err := c.client.JobDefinition(ctx, c.job)
-	if api.StatusOf(err) == http.StatusNotFound {
-		return // an agent before 0.5
-	}
 	if err != nil {
 		c.warnf("cannot read the job's definition: %v", err)
 		return
@@ -116,8 +111,8 @@ func (c *command) confirm(done string, err error) error {
 	return err
 }
 
-// shortForm returns the line of a command such as "pause", which acts on the job in the arguments wherever the job is.
-func (c *command) shortForm(name string) string {
+// lineFor returns the line of a command, such as "pause", for the job in the arguments.
+func (c *command) lineFor(name string) string {
 	if strings.HasPrefix(c.job, "-") {
 		return shellJoin("yacron2", name, "--", c.job)
 	}

@@ -13,15 +13,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-const cancelHelp = `
-
-The command waits for the runs to end. They get SIGTERM, then SIGKILL after
-killTimeout. Pending retries are dropped too. If a run has not ended after a
-minute, the command fails, and the cancellation continues in the background.
-
-Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
-the request failed, 2 invalid usage.`
-
 // cancelWait is how long the command waits for the runs to end.
 const cancelWait = time.Minute
 
@@ -31,19 +22,14 @@ var errNotEnded = errors.New("the run has not ended yet")
 func cancelCommand(c *command) action {
 	c.describe("Cancel a job where it runs", "[options] JOB", `
 Terminates the runs of a job on the node where it is running. If it is running
-on several nodes, the command lists them, and you must choose with -node.`+cancelHelp)
-	return cancelAction(c, c.cancelWhereRunning)
-}
+on several nodes, the command lists them, and you must choose with -node.
 
-func jobCancelCommand(c *command) action {
-	c.describe("Cancel a job on the connected node", "[options] JOB", `
-Terminates all runs of a job on the connected node, or on -node. yacron2 cancel
-finds the node for you.`+cancelHelp)
-	return cancelAction(c, func(ctx context.Context) error { return c.cancelOnChosen(ctx, "") })
-}
+The command waits for the runs to end. They get SIGTERM, then SIGKILL after
+killTimeout. Pending retries are dropped too. If a run has not ended after a
+minute, the command fails, and the cancellation continues in the background.
 
-// cancelAction adds the options of a command that cancels a job. withoutNode is what the command does without them.
-func cancelAction(c *command, withoutNode action) action {
+Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
+the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
 	return func(ctx context.Context) error {
@@ -51,13 +37,13 @@ func cancelAction(c *command, withoutNode action) action {
 		case *retries && *node != "":
 			return usagef("-retries cannot be combined with -node")
 		case *retries:
-			return c.confirm("Cancelled the pending retries of", c.orTooOld(ctx, c.client.CancelRetries(ctx, c.job), "cancel retries"))
+			return c.confirm("Cancelled the pending retries of", c.client.CancelRetries(ctx, c.job))
 		case *node == allNodes:
 			return c.cancelOnAll(ctx)
 		case *node != "":
 			return c.cancelOnChosen(ctx, *node)
 		}
-		return withoutNode(ctx)
+		return c.cancelWhereRunning(ctx)
 	}
 }
 
@@ -98,16 +84,13 @@ func (c *command) cancelOnChosen(ctx context.Context, node string) error {
 	return c.cancelOn(ctx, node)
 }
 
-// cancelHere cancels the job on the connected node. If it is not running there, the error says what else to try.
+// cancelHere cancels the job on the connected node. If only a retry is pending, the error says how to drop it.
 func (c *command) cancelHere(ctx context.Context) error {
 	waiting, stop := context.WithTimeoutCause(ctx, cancelWait, errNotEnded)
 	defer stop()
 	err := c.confirm("Cancelled", c.client.Cancel(waiting, c.job))
 	if api.StatusOf(err) != http.StatusConflict {
 		return err
-	}
-	if nodes, _ := c.runningNodes(ctx); len(nodes) > 0 {
-		return c.explain(err).withHint("it runs on %s: use -node, or %s", namesText(nodes, listedHosts), c.shortForm("cancel"))
 	}
 	if job, _ := c.client.Job(ctx, c.job); job.Retry != nil {
 		return c.explain(err).withHint("a retry or poll is pending: -retries drops it")
@@ -138,7 +121,8 @@ func (c *command) cancelOnAll(ctx context.Context) error {
 
 // nodesOfRemovedRuns returns the nodes on which the job in the arguments is still running after it was removed or renamed.
 func (c *command) nodesOfRemovedRuns(ctx context.Context) []string {
-	runs := slices.DeleteFunc(removedRuns(ctx, c.client, api.JobQuery{}), func(r api.RemovedRun) bool { return r.Job != c.job })
+	runs, _ := c.client.RemovedRuns(ctx) // the next request reports an error
+	runs = slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return r.Job != c.job })
 	return lists.Distinct(each(runs, func(r api.RemovedRun) string { return r.Node }))
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -17,8 +16,7 @@ func jobHistoryCommand(c *command) action {
 Lists a job's finished runs on all nodes, oldest first, and its missed firings
 with their reasons. The number after a trigger is the attempt, so "retry 2" is
 the first retry. The polls of a firing are one row, until its result replaces
-them. With -format=json, prints the response of GET /jobs/JOB/runs, which covers
-other nodes only with -cluster.`)
+them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
@@ -26,22 +24,17 @@ other nodes only with -cluster.`)
 		if *n < 1 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
-		node := c.selectedNode(ctx)
-		runs, err := c.fetchRuns(ctx, node, *n)
+		c.noteIgnoredNode(ctx)
+		runs, err := c.fetchRuns(ctx, *n)
 		if c.format != formatJSON || c.flags.given("n") {
 			runs.Runs, runs.Missed = lastOf(runs.Runs, *n), lastOf(runs.Missed, *n)
-		}
-		if err == nil && c.format == formatJSON && c.cluster == nil && node == "" {
-			if cluster, _ := c.client.Cluster(ctx); cluster.Enabled && !cluster.IsLeader { // only for the hint
-				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
-			}
 		}
 		return c.show(runs, err, func() {
 			summary := statsText(&runs.Stats)
 			if !runs.RecordsFrom.IsZero() {
 				summary = lacksRecordsText(runs.RecordsFrom)
 			}
-			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", node)), summary)
+			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", runs.OnNode)), summary)
 			c.newPollNamer().renameRuns(ctx, c.job, runs.Runs)
 			printRuns(c.Env, runs.Runs)
 			printMissed(c.Env, runs.Missed)
@@ -52,28 +45,26 @@ other nodes only with -cluster.`)
 // recentRecords is how many runs, and how many missed firings, GET /jobs/JOB/runs has at most.
 const recentRecords = 50
 
-// fetchRuns returns the newest runs and missed firings of the job, at least n of each if there are so many. node is the
-// result of selectedNode.
-func (c *command) fetchRuns(ctx context.Context, node string, n int) (api.Runs, error) {
-	runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
+// fetchRuns returns the newest runs and missed firings of the job, at least n of each if there are so many.
+func (c *command) fetchRuns(ctx context.Context, n int) (api.Runs, error) {
+	runs, err := c.scopedClient().Runs(ctx, c.job)
 	needsOlder := n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords
-	ignoredNode := runs.OnNode != node // by an agent before 0.9
 	switch {
 	case err != nil:
 		return runs, err
-	case node != "" && (needsOlder || ignoredNode):
-		err = c.readRuns(ctx, &runs, api.RunQuery{Node: node}, max(n, recentRecords))
+	case needsOlder && runs.OnNode != "":
+		err = c.readRuns(ctx, &runs, api.RunQuery{Node: runs.OnNode}, n)
 	case needsOlder:
 		err = c.addOlder(ctx, &runs, n)
 	}
-	return runs, cmp.Or(err, c.checkNodeOfNoRecords(ctx, node, len(runs.Runs)+len(runs.Missed)))
+	return runs, cmp.Or(err, c.checkNodeOfNoRecords(ctx, runs.OnNode, len(runs.Runs)+len(runs.Missed)))
 }
 
 // addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
 func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
 	job, _ := c.client.Job(ctx, c.job) // the next request reports the error
 	q := api.RunQuery{Node: job.Host}
-	if c.nodeOnly() && job.Host == "" {
+	if c.nodeOnly && job.Host == "" {
 		why, err := c.client.Why(ctx, c.job, time.Time{})
 		if q.Node = why.Node; err != nil {
 			return err
@@ -88,9 +79,7 @@ func (c *command) readRuns(ctx context.Context, recent *api.Runs, q api.RunQuery
 	q.Job, q.Limit = c.job, min(n, runsPerPage)
 	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {
 		records, err := recordsOf(ctx, c.client, q, n)
-		if api.StatusOf(err) == http.StatusNotFound { // an agent before version 0.3 has no more
-			return nil
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		for _, r := range slices.Backward(records) {

@@ -14,22 +14,18 @@ import (
 func jobListCommand(c *command) action {
 	c.describe("List the jobs", "[options]", `
 Lists the jobs in configuration order, with their current runs and latest
-results on all nodes. With -format=json, prints the response of GET /jobs, which
-covers other nodes only with -cluster or -node.`)
+results on all nodes. With -format=json, prints the response of GET /jobs.`)
 	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
 	var patterns []string
 	c.flags.list(&patterns, "match", "List only the jobs that match this `PATTERN`, such as backup-*. Can be repeated.")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		if *node != "" && c.cluster == nil {
-			c.cluster = new(true)
-		}
 		q := api.JobQuery{Host: *node}
 		if len(patterns) == 1 { // The agent accepts only one pattern.
 			q.Match = patterns[0]
 		}
-		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return queryJobs(ctx, a, q) })
+		jobs, err := c.scopedClient().QueryJobs(ctx, q)
 		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !matchesAny(patterns, j.Name) })
 		if err == nil && *node != "" {
 			jobs, err = c.mayRunOn(ctx, *node, jobs)
@@ -40,7 +36,7 @@ covers other nodes only with -cluster or -node.`)
 			} else {
 				printJobs(c.Env, jobs)
 			}
-			removed := slices.DeleteFunc(removedRuns(ctx, c.client, q), func(r api.RemovedRun) bool { return !matchesAny(patterns, r.Job) })
+			removed := c.removedRuns(ctx, func(r api.RemovedRun) bool { return matchesAny(patterns, r.Job) && (*node == "" || r.Node == *node) })
 			printRemovedRuns(c.Env, removed, math.MaxInt)
 		})
 	}
@@ -49,16 +45,6 @@ covers other nodes only with -cluster or -node.`)
 // matchesAny reports whether the -match options select a job. No pattern, or an empty one, selects all jobs.
 func matchesAny(patterns []string, job string) bool {
 	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == "" || history.Match(pattern, job) })
-}
-
-// queryJobs is api.Client.QueryJobs, but also filters the answer of an agent that ignores the query.
-func queryJobs(ctx context.Context, client *api.Client, q api.JobQuery) ([]api.Job, error) {
-	jobs, err := client.QueryJobs(ctx, q)
-	return slices.DeleteFunc(jobs, func(j api.Job) bool {
-		otherName := q.Name != "" && j.Name != q.Name || q.Match != "" && !history.Match(q.Match, j.Name)
-		otherHost := q.Host != "" && j.Host != "" && j.Host != q.Host
-		return otherName || otherHost
-	}), err
 }
 
 // mayRunOn removes the shared jobs that do not select a node.
@@ -111,7 +97,7 @@ func knownHosts(cluster *api.Cluster) []health.Host {
 // getsSharedJob reports whether a host may run a shared job.
 func getsSharedJob(host *health.Host, job *api.Job) bool {
 	selector := election.Selector(job.Nodes)
-	withheld := slices.ContainsFunc(healthOf(job, false).Withheld, func(w api.Withheld) bool { return slices.Contains(w.Nodes, host.Name) })
+	withheld := slices.ContainsFunc(healthOf(job).Withheld, func(w api.Withheld) bool { return slices.Contains(w.Nodes, host.Name) })
 	switch {
 	case host.NoSharedJobs || withheld:
 		return false

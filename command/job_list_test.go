@@ -9,7 +9,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// The agent in this test ignores the query, as version 0.8 does.
 func TestJobListSelectsJobs(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": largeCluster(), "/jobs": []api.Job{
 		{Name: "on-voters", ClusterPolicy: "Leader"},
@@ -32,21 +31,4 @@ func TestJobListSelectsJobs(t *testing.T) {
 	}
 	run(t, env, "job", "list", "-match", "none").expect(t, exitOK, []string{"No job matches."}, nil)
 	run(t, env, "job", "list", "-node", "wbe01").expect(t, exitFailed, nil, []string{`no node has the name "wbe01"`})
-}
-
-func TestNodeSelectsRecordsOfAnOldAgent(t *testing.T) {
-	others := []api.Run{{Node: "web02", Outcome: api.OutcomeSuccess}}
-	own := api.Run{Node: "web01", Outcome: api.OutcomeFailure, Firing: api.At(noon)}
-	env := map[string]string{envAddress: serve(t, map[string]any{
-		"/cluster":     largeCluster(),
-		"/jobs/j":      api.Job{Name: "j", ClusterPolicy: "EveryNode", Health: &api.JobHealth{}},
-		"/jobs/j/runs": api.Runs{Name: "j", Runs: others},
-		"/jobs/j/why":  api.Why{Name: "j", Runs: others, Running: []api.RunningRun{{Node: "web02"}}},
-		"/runs":        api.RunPage{Runs: []api.RunRecord{{Job: "j", Run: &own}}},
-	})}
-	for _, command := range []string{"why j", "why j -at 2026-03-01T12:00:00Z", "job history j"} {
-		got := run(t, env, strings.Fields(command+" -node web01")...)
-		got.expect(t, exitOK, []string{"failure"}, nil)
-		assert.NotContains(t, got.out, "web02", command)
-	}
 }

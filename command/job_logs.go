@@ -43,7 +43,7 @@ the output cannot be asked, 2 invalid usage.`)
 		case hasRun && c.run == "":
 			return usagef("-run needs the ID of a run")
 		case !hasRun: // an ID identifies the run on any host
-			c.node, err = c.chooseNodeStrictly(ctx, c.node)
+			c.node, err = c.chooseNamedNode(ctx, c.node)
 			if err != nil {
 				return err
 			}
@@ -67,13 +67,13 @@ the output cannot be asked, 2 invalid usage.`)
 
 // newestFailure returns the ID of the newest run of the job that failed.
 func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
-	if c.cluster != nil && !*c.cluster {
+	if c.nodeOnly {
 		return "", usagef("-failed covers all nodes: omit -cluster=false")
 	}
 	job, _ := c.client.Job(ctx, c.job) // it may have been removed
 	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Node: cmp.Or(c.node, job.Host), Status: []string{api.OutcomeFailure}}, 1)
 	if err != nil {
-		return "", ifNotFound(err, failf("the agent at %s is too old for -failed", c.client.Address()))
+		return "", err
 	}
 	if len(failures) > 0 && failures[0].Run != nil {
 		run := failures[0].Run
@@ -110,12 +110,11 @@ func (c *jobLogs) printLatest(ctx context.Context) error {
 	if followed, err := c.followRunning(ctx); followed {
 		return err
 	}
-	end, err := queryScoped(c.command, func(a *api.Client) (api.LogEnd, error) {
-		if c.follow {
-			return a.Logs(ctx, c.job, c.print)
-		}
-		return a.LogsSoFar(ctx, c.job, c.print)
-	})
+	read := c.scopedClient().LogsSoFar
+	if c.follow {
+		read = c.scopedClient().Logs
+	}
+	end, err := read(ctx, c.job, c.print)
 	switch {
 	case err != nil:
 		return err
@@ -131,7 +130,7 @@ func (c *jobLogs) printLatest(ctx context.Context) error {
 
 // followRunning follows the newest run in progress on any node, if the options ask for that and there is one.
 func (c *jobLogs) followRunning(ctx context.Context) (followed bool, err error) {
-	if !c.follow || c.cluster != nil && !*c.cluster {
+	if !c.follow || c.nodeOnly {
 		return false, nil
 	}
 	job, _ := c.client.AllNodes().Job(ctx, c.job) // the next request reports the error

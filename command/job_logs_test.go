@@ -5,14 +5,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-
-	"github.com/yacron2/yacron2/api"
 )
 
 func TestJobLogs(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
-		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
 		text := ""
 		if r.URL.Path == "/jobs/a b/logs" && r.URL.Query().Get("follow") == "false" {
 			_, _ = io.WriteString(w, "event: line\ndata: {\"stream\": \"stdout\", \"line\": \"one\"}\n\nevent: end\ndata: {\"reason\": \"running\"}\n\n")
@@ -31,9 +28,9 @@ func TestJobLogs(t *testing.T) {
 			text = "event: line\ndata: {\"stream\": \"stdout\", \"line\": \"one\"}\n\n"
 		case "/jobs/odd/logs":
 			text = "event: line\ndata: 5\n\n"
-		case "/jobs":
+		case "/job-groups":
 			w.Header().Set("Content-Type", "application/json")
-			text = `[{"name": "new"}]`
+			text = `{"jobs": [{"name": "new"}]}`
 		default:
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 		}
@@ -62,7 +59,6 @@ func TestJobLogs(t *testing.T) {
 	run(t, env, "job", "logs", "cut").expect(t, exitFailed, []string{"one\n"}, []string{"cannot reach an agent"})
 	run(t, env, "job", "logs", "odd").expect(t, exitFailed, nil, []string{"the response is not from a yacron2 agent"})
 	run(t, env, "job", "logs", "nw").expect(t, exitFailed, nil, []string{`no job "nw", did you mean "new"?`})
-	run(t, env, "job", "logs", "new", "-failed").expect(t, exitFailed, nil, []string{"too old for -failed"})
 	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, exitMisuse, nil, []string{"are mutually exclusive"})
 	run(t, env, "job", "logs", "new", "-run=").expect(t, exitMisuse, nil, []string{"needs the ID"})
 	run(t, env, "job", "logs").expect(t, exitMisuse, nil, []string{"a job name is required"})

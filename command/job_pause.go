@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -24,35 +23,34 @@ type pauseTarget struct {
 	patterns   []string // of job names; none: the job in the arguments
 	everywhere bool
 	node       string // "": the connected one
-	direct     bool   // everywhere is the default
 }
 
-func pauseFlags(flags flagSet, direct bool) *pauseTarget {
-	t := &pauseTarget{direct: direct}
+func pauseFlags(flags flagSet) *pauseTarget {
+	t := &pauseTarget{}
 	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
 		if all {
 			t.patterns = append(t.patterns, "*")
 		}
 	})
 	flags.list(&t.patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
-	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later."+textIf(direct, " This is the default."), func(on bool) { t.everywhere = on })
-	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only."+textIf(!direct, " Needed if several hosts have their own job of that name."))
+	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later. This is the default; -cluster=false means the connected node only.", func(on bool) { t.everywhere = on })
+	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only.")
 	return t
 }
 
 // locate points the client to the node that has the selected job.
 func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
-	if t.direct && t.node == "" && !c.flags.given("cluster") {
+	if t.node == "" && !c.flags.given("cluster") {
 		t.everywhere = true
 	}
 	switch {
-	case t.direct && t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
+	case t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
 		return usagef("-node is empty")
 	case t.node != "" && (t.everywhere || len(t.patterns) > 0):
 		return usagef("-node cannot be combined with -cluster, -all or -match")
 	case len(t.patterns) > 0:
 	case !t.everywhere:
-		t.node, err = c.chooseNodeStrictly(ctx, t.node)
+		t.node, err = c.chooseNamedNode(ctx, t.node)
 	default: // the pause covers all jobs of that name, so any host that has one will do
 		if jobs := c.namesakes(ctx, ""); len(jobs) > 0 {
 			c.client = c.client.OnNode(jobs[0].Host)
@@ -66,7 +64,7 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
 	cluster, _ := c.client.Cluster(ctx) // the job is paused in any case
 	job, _ := c.client.Job(ctx, c.job)
 	if cluster.Enabled && job.Host == "" {
-		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), c.shortForm("pause"))
+		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), c.lineFor("pause"))
 	}
 }
 
@@ -80,7 +78,11 @@ func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, patte
 		case len(t.patterns) == 0 && c.job == "":
 			return usagef("specify a job, -all or -match")
 		case len(t.patterns) == 0:
-			return change(ctx, "", plain(c.job))
+			err := change(ctx, "", plain(c.job))
+			if api.CodeOf(err) == api.CodeAskVoter && t.everywhere {
+				return c.explain(err).withHint("to act only on this worker, give its name with -node")
+			}
+			return err
 		case len(c.args) > 0:
 			return usagef("a job name cannot be combined with -all or -match")
 		}
@@ -123,22 +125,7 @@ func (t *pauseTarget) planned(c *command, pattern string, from time.Time) (api.P
 }
 
 func pauseCommand(c *command) action {
-	c.describe("Pause jobs on all nodes", "[options] [JOB]", pauseHelp+`
-A pause applies to all nodes, unless you set -node. -all and -match also cover
-jobs added later; to exempt one, use yacron2 resume JOB.`+pauseExitCodes)
-	return pauseAction(c, pauseFlags(c.flags, true))
-}
-
-func jobPauseCommand(c *command) action {
-	c.describe("Pause a job on the connected node", "[options] [JOB]", pauseHelp+`
-By default, a pause applies to the connected node, and other nodes do not take
-over. With -cluster, -all or -match, it applies to all nodes, as with yacron2
-pause. -all and -match also cover jobs added later; to exempt one, use yacron2
-resume JOB.`+pauseExitCodes)
-	return pauseAction(c, pauseFlags(c.flags, false))
-}
-
-const pauseHelp = `
+	c.describe("Pause jobs on all nodes", "[options] [JOB]", `
 Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Retries, and the rounds of a step in a chain, wait and
 run after the pause. Current runs continue, and yacron2 run still works.
@@ -146,18 +133,16 @@ With a data directory, a pause survives restarts.
 
 -from plans a pause that begins later, always on all nodes. yacron2 status lists
 the planned pauses that begin within a week.
-`
 
-const pauseExitCodes = `
+A pause applies to all nodes, unless you set -node. -all and -match also cover
+jobs added later; to exempt one, use yacron2 resume JOB.
 
 If the pause has reached no node that can run the job, the command fails, and
 says whether the pause will still take effect.
 
 Exit codes: 0 paused, 1 the request failed or has reached no node that can run
-the job, 2 invalid usage.`
-
-// pauseAction adds the remaining options of a command that pauses jobs, and returns its action.
-func pauseAction(c *command, target *pauseTarget) action {
+the job, 2 invalid usage.`)
+	target := pauseFlags(c.flags)
 	period := periodFlags(c.flags, api.PlannedPause, maxPause)
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
@@ -234,7 +219,7 @@ func (c *command) explainPause(ctx context.Context, node string) {
 
 // explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
 func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
-	jobs, _ := queryJobs(ctx, c.client, api.JobQuery{Match: pattern}) // they are paused in any case
+	jobs, _ := c.client.QueryJobs(ctx, api.JobQuery{Match: pattern}) // they are paused in any case
 	var steps []string
 	for _, j := range jobs {
 		if len(j.After) > 0 {
@@ -257,19 +242,7 @@ func reachText(unreached []string) string {
 func resumeCommand(c *command) action {
 	c.describe("End the pauses of jobs", "[options] [JOB]", `
 Ends a job's pauses on all nodes, and names any that it could not end. The job
-runs again at its next scheduled time.`+resumeHelp)
-	return resumeAction(c, pauseFlags(c.flags, true))
-}
-
-func jobResumeCommand(c *command) action {
-	c.describe("Resume a job on the connected node", "[options] [JOB]", `
-Ends a job's pause on the connected node. With -cluster, it ends all its pauses
-on all nodes, as yacron2 resume does. The job runs again at its next scheduled
-time.`+resumeHelp)
-	return resumeAction(c, pauseFlags(c.flags, false))
-}
-
-const resumeHelp = `
+runs again at its next scheduled time.
 
 -all and -match end a pause that was created with the same option. They list
 the other pauses of these jobs, which remain.
@@ -279,9 +252,8 @@ withdraw a later one, give its start with -from.
 
 Exit codes: 0 resumed, 1 the request failed or has reached no node that can run
 the job, or there was no pause to end on a single node or with -from, 2 invalid
-usage.`
-
-func resumeAction(c *command, target *pauseTarget) action {
+usage.`)
+	target := pauseFlags(c.flags)
 	from := withdrawFlag(c.flags, api.PlannedPause)
 	return target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		if !from.IsZero() {
@@ -298,14 +270,12 @@ func resumeAction(c *command, target *pauseTarget) action {
 			return c.resumeMatching(ctx, pattern, jobs)
 		case target.everywhere:
 			return c.resumeEverywhere(ctx)
-		case target.node != "":
-			if err := c.client.Resume(ctx, c.job); err != nil {
-				return err
-			}
-			c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node))
-			return c.checkNodeCanRun(ctx, target.node)
 		}
-		return c.resumeHere(ctx)
+		if err := c.client.Resume(ctx, c.job); err != nil {
+			return err
+		}
+		c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node))
+		return c.checkNodeCanRun(ctx, target.node)
 	})
 }
 
@@ -343,7 +313,7 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 
 // pausesOfJob returns the pauses of all jobs that have the name in the arguments. It returns none after an error.
 func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
-	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job})
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
 	for _, job := range jobs {
 		pauses = append(pauses, job.PausedOn...)
 		if p := job.Paused; p != nil && (p.Everywhere || len(job.PausedOn) == 0) {
@@ -354,27 +324,9 @@ func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
 	return pauses
 }
 
-// resumeHere ends the pause of a job on the connected node, and says where else it is paused.
-func (c *command) resumeHere(ctx context.Context) error {
-	err := c.confirm("Resumed", c.client.Resume(ctx, c.job))
-	if err != nil && api.StatusOf(err) != http.StatusConflict {
-		return err
-	}
-	job, _ := c.client.AllNodes().Job(ctx, c.job) // only for the hint
-	if len(job.PausedOn) == 0 || job.Paused != nil {
-		return err
-	}
-	resume := c.shortForm("resume")
-	if err != nil {
-		return failf("%s is not paused on this node, but on %s", c.job, pausedNodes(&job)).withHint("%s ends its pauses on all nodes", resume)
-	}
-	c.warnf("it is still paused on %s: %s ends its pauses on all nodes", pausedNodes(&job), resume)
-	return nil
-}
-
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
 func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, where string) error {
-	jobs, err := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Match: pattern})
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern})
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}

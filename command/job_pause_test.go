@@ -15,39 +15,33 @@ import (
 
 func TestJobPause(t *testing.T) {
 	var asked, body string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		data, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
 		}
 		if r.URL.Path == "/job-groups" {
-			http.NotFound(w, r)
+			_, _ = io.WriteString(w, `{"jobs": [{"name": "backup"}]}`)
 			return
 		}
-		if r.Method == http.MethodGet && r.URL.Path != "/jobs" { // is it a step?
+		if r.URL.Path == "/planned" || r.URL.Path == "/jobs" {
+			_, _ = io.WriteString(w, "[]")
+			return
+		}
+		if r.Method == http.MethodGet { // is it a step?
 			_, _ = io.WriteString(w, map[bool]string{true: `{"after": ["dump"]}`, false: `{}`}[r.URL.Path == "/jobs/upload"])
 			return
 		}
 		if r.Method == http.MethodPost {
-			asked, body = r.Method+" "+r.URL.EscapedPath(), string(data)
+			asked, body = r.Method+" "+r.URL.RequestURI(), string(data)
 		}
 		switch {
-		case r.Method == http.MethodPost && r.URL.Query().Has("match"):
-			asked += "?" + r.URL.RawQuery
-			answer, err := api.Marshal(api.ClusterPause{Pause: &api.Pause{Since: api.At(noon), Until: api.At(noon.Add(time.Hour))}})
-			if err != nil {
-				t.Error(err)
-			}
-			_, _ = w.Write(answer)
-		case r.URL.Path == "/jobs":
-			_, _ = io.WriteString(w, `[{"name": "backup"}]`)
 		case strings.Contains(r.URL.Path, "/idle/"):
 			http.Error(w, "job 'idle' is not paused", http.StatusConflict)
 		case strings.Contains(r.URL.Path, "/bakcup/"):
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 		default:
-			answer, err := api.Marshal(api.Pause{Since: api.At(noon), Until: api.At(noon.Add(time.Hour)), By: "eve"})
+			answer, err := api.Marshal(api.ClusterPause{Pause: &api.Pause{Since: api.At(noon), Until: api.At(noon.Add(time.Hour)), By: "eve"}})
 			if err != nil {
 				t.Error(err)
 			}
@@ -57,8 +51,8 @@ func TestJobPause(t *testing.T) {
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL, "USER": "eve"}
 
-	run(t, env, "job", "pause", "clean up").expect(t, exitOK, []string{"Paused clean up at " + server.URL + " until 2026-03-01 13:00:00Z.\n"}, nil)
-	if asked != "POST /jobs/clean%20up/pause" || body != `{"seconds":3600,"by":"eve"}` {
+	run(t, env, "job", "pause", "clean up").expect(t, exitOK, []string{"Paused clean up on all nodes until 2026-03-01 13:00:00Z.\n"}, nil)
+	if asked != "POST /jobs/clean%20up/pause?scope=cluster" || body != `{"seconds":3600,"by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)
 	}
 	for option, seconds := range map[string]string{"90s": "90", "1.5h": "5400", "7d": "604800", "0.5d": "43200", "30d": "2592000"} {
@@ -73,15 +67,15 @@ func TestJobPause(t *testing.T) {
 		t.Errorf("-until sent %s, want %s", body, want)
 	}
 	r := run(t, env, "job", "pause", "-format=json", "backup")
-	var back api.Pause
+	var back api.ClusterPause
 	r.decode(t, &back)
-	assert.Equal(t, api.NullString("eve"), back.By, "author of the pause")
-	assert.WithinDuration(t, noon.Add(time.Hour), back.Until.Time, 0, "end of the pause")
-	run(t, env, "job", "resume", "backup").expect(t, exitOK, []string{"Resumed backup at " + server.URL + ".\n"}, nil)
-	if asked != "POST /jobs/backup/resume" || body != "" {
+	assert.Equal(t, api.NullString("eve"), back.Pause.By, "author of the pause")
+	assert.WithinDuration(t, noon.Add(time.Hour), back.Pause.Until.Time, 0, "end of the pause")
+	run(t, env, "job", "resume", "backup").expect(t, exitOK, []string{"Resumed backup on all nodes.\n"}, nil)
+	if asked != "POST /jobs/backup/resume?scope=cluster" || body != "" {
 		t.Errorf("sent %s with %q", asked, body)
 	}
-	run(t, env, "job", "resume", "idle").expect(t, exitFailed, nil, []string{"error: request failed: job 'idle' is not paused\n"})
+	run(t, env, "job", "resume", "idle", "-cluster=false").expect(t, exitFailed, nil, []string{"error: request failed: job 'idle' is not paused\n"})
 	run(t, env, "job", "pause", "-all", "-note", "new disks").expect(t, exitOK, []string{"Paused all jobs on all nodes until"}, nil)
 	if asked != "POST /pause?match=%2A" || body != `{"seconds":3600,"note":"new disks","by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)

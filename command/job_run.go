@@ -19,7 +19,6 @@ type jobRun struct {
 	again, wait bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
-	onOwner     bool              // without -node, the job starts on its owner
 	several     bool              // node is "all" or a tag, or the command is a roll
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops
@@ -33,18 +32,7 @@ func runCommand(c *command) action {
 	c.describe("Start a job now, or run what it missed", "[options] JOB", `
 Starts a job on its owner, which is the node that would run a firing now, and
 prints the run ID. If the job has no single owner, or on a lease backend, it
-starts on the connected node.`+startHelp)
-	return (&jobRun{command: c, onOwner: true}).action()
-}
-
-func jobRunCommand(c *command) action {
-	c.describe("Start a job on the connected node", "[options] JOB", `
-Starts a job on the connected node, regardless of its schedule and the leader,
-and prints the run ID. yacron2 run starts it on its owner instead.`+startHelp)
-	return (&jobRun{command: c}).action()
-}
-
-const startHelp = `
+starts on the connected node.
 
 With concurrencyPolicy: Forbid, nothing starts while the job is running on any
 node. With Replace, the same applies to -at and -from. -from waits for the end
@@ -80,7 +68,9 @@ Exit codes:
   130  interrupted; the job continues
 
 With -wait and without -batch, a failed job's own exit code is returned, or 1 if
-it is 0 or missing.`
+it is 0 or missing.`)
+	return (&jobRun{command: c}).action()
+}
 
 // action adds the options, and returns the action of the command.
 func (c *jobRun) action() action {
@@ -146,7 +136,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 		c.node = node
 	}
-	if c.onOwner && c.node == "" {
+	if c.node == "" {
 		c.node = c.owner(ctx)
 	}
 	defer c.noteLaterSteps(ctx)
@@ -181,10 +171,8 @@ func (c *jobRun) execute(ctx context.Context) error {
 			c.hintf("%s", start.Reason)
 		}
 		return exitCode(c.await(ctx, start))
-	case start.Node != "" && (c.node != "" || at || c.onOwner):
-		c.printStart(start, "on "+plain(start.Node))
 	default:
-		c.printStart(start, "at "+c.client.Address())
+		c.printStart(start, c.placeText(start.Node))
 	}
 	return nil
 }
@@ -204,8 +192,7 @@ func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
 	if at.IsZero() {
 		return c.startOn(ctx, c.node)
 	}
-	start, err := c.client.OnNode(c.node).StartFiringWith(ctx, c.job, at, c.again, c.set)
-	return start, c.orTooOld(ctx, err, "run past firings")
+	return c.client.OnNode(c.node).StartFiringWith(ctx, c.job, at, c.again, c.set)
 }
 
 // startOn starts the job now. With -wait, it looks for the run if the answer is lost.
@@ -303,7 +290,7 @@ func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.St
 }
 
 // hasRun reports whether the start of a firing was refused because the firing has run. err may be nil.
-func hasRun(err error) bool { return api.CodeOf(err) == api.CodeRan || legacyHasRun(err) }
+func hasRun(err error) bool { return api.CodeOf(err) == api.CodeRan }
 
 // runOne runs one firing, waits for its end, and describes the result.
 func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {

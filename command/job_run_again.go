@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -20,9 +19,6 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 		return nil
 	}
 	job, err := c.client.AllNodes().Job(ctx, c.job)
-	if errors.Is(err, api.ErrNodeOnly) {
-		return nil // Such an old agent does not pass values on.
-	}
 	if err != nil {
 		return err
 	}
@@ -128,7 +124,7 @@ func isPublic(job *api.Job, recorded api.Values, name, value string) bool {
 
 func (c *jobRun) repeatCommand(firings, set []string) string {
 	options := append(slices.Clone(firings), "-again")
-	if c.node != "" && (!c.onOwner || c.flags.given("node")) {
+	if c.node != "" && c.flags.given("node") {
 		options = append(options, "-node", c.node)
 	}
 	return c.commandLine(options, set)

@@ -52,8 +52,8 @@ func TestAgainChecksAllFiringsBeforeItStartsOne(t *testing.T) {
 	refused := w.run("job run invoice -from 2026-02-10 -to 2026-02-12 -again -set API_TOKEN=secret")
 	refused.requireCode(t, exitFailed)
 	assert.Equal(t, []string{
-		"job run invoice -at 2026-02-11T02:30:00Z -again -set DRY_RUN=1 -set API_TOKEN=<value>",
-		"job run invoice -from 2026-02-10 -to 2026-02-12 -again -set DRY_RUN=0 -set API_TOKEN=<value>",
+		"run invoice -at 2026-02-11T02:30:00Z -again -set DRY_RUN=1 -set API_TOKEN=<value>",
+		"run invoice -from 2026-02-10 -to 2026-02-12 -again -set DRY_RUN=0 -set API_TOKEN=<value>",
 	}, advisedCommands(refused), "commands")
 	assert.Equal(t, []string{"1"}, w.words("seen"), "values of the runs")
 }
@@ -70,8 +70,8 @@ func TestAgainAdviceKeepsTypedValuesUnlessTheyAreSecret(t *testing.T) {
 	refused := w.run("job run invoice -at 2026-02-10 -again -set REGION=us -set LIMIT=5 -set LICENCE=abcdefgh -set SEAT=other-seat -set DB=pg://me:swordfish@db")
 	const typed = " -set LIMIT=5 -set REGION=us -set DB=<value> -set LICENCE=<value> -set SEAT=<value>"
 	assert.Equal(t, []string{
-		"job run invoice -at 2026-02-10T02:30:00Z -again -set DRY=1" + typed,
-		"job run invoice -at 2026-02-10T02:30:00Z -again -set DRY=0" + typed,
+		"run invoice -at 2026-02-10T02:30:00Z -again -set DRY=1" + typed,
+		"run invoice -at 2026-02-10T02:30:00Z -again -set DRY=0" + typed,
 	}, advisedCommands(refused), "commands in %s", refused.err)
 }
 
@@ -102,6 +102,7 @@ func TestAgainWarnsOfARunWhoseValuesAreNotRecordedYet(t *testing.T) {
 	running := api.RunningRun{Trigger: "manual", Firing: api.At(noon)}
 	env := map[string]string{envAddress: serve(t, map[string]any{
 		"/jobs/j": api.Job{Name: "j", Parameters: []api.Parameter{{Name: "DRY_RUN"}}, RunningOn: []api.RunningRun{running}},
+		"/runs":   api.RunPage{},
 		"/jobs/j/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted},
 	})}
 	run(t, env, "job", "run", "j", "-again", "-at=2026-03-01T12:00:00Z").expect(t, exitOK, []string{"Started j"}, []string{"is still in progress"})

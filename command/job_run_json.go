@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// startResult is the JSON output of "job run" for one node or firing.
+// startResult is the JSON output of "run" for one node or firing.
 type startResult struct {
 	api.Start
 	Run    *api.Run `json:"run,omitempty"`    // if the command has waited for the end

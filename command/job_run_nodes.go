@@ -141,7 +141,7 @@ func (c *jobRun) withoutWithheld(ctx context.Context, cluster *api.Cluster, node
 		return nil, err
 	}
 	var refused []string
-	for _, w := range healthOf(&job, false).Withheld {
+	for _, w := range healthOf(&job).Withheld {
 		c.warnf("%s does not run on %s", c.job, withheldText(w))
 		refused = append(refused, w.Nodes...)
 	}
@@ -173,7 +173,7 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 			nodes = append(nodes, cmp.Or(name, health.HostOf(cluster, &p)))
 		}
 	}
-	for _, m := range cluster.Roster { // version 0.3 has no session without a vote, so their tags are not known
+	for _, m := range cluster.Roster { // A member that has just joined may not be a peer yet.
 		connected := slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == m.Name })
 		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, m.Tags) {
 			nodes = append(nodes, m.Name)

@@ -15,7 +15,7 @@ func TestJobRunTakesATag(t *testing.T) {
 	cluster := api.Cluster{Enabled: true, NodeName: "a", Peers: []api.Peer{
 		peer("db"), peer("w1", "web", "db"), peer("w2", "web", "eu"), peer("w3", "web", "old"), {Host: "away:9443"},
 	}}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		answers := map[string]any{
 			"/cluster":      cluster,
 			"/jobs/j":       api.Job{Name: "j", Nodes: []string{"!old"}},
@@ -45,5 +45,5 @@ func TestJobRunTakesATag(t *testing.T) {
 
 func TestJobRunSaysWhatStartsAJobOfOtherNodes(t *testing.T) {
 	env := runningAgent(t, "jobs: [{name: j, schedule: manual, command: x, nodes: [web]}]")
-	run(t, env, "job", "run", "j").expect(t, exitFailed, nil, []string{"hint: yacron2 job run j -node owner"})
+	run(t, env, "job", "run", "j").expect(t, exitFailed, nil, []string{"hint: yacron2 run j -node owner"})
 }

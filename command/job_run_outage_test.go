@@ -80,7 +80,6 @@ func (o *outage) run(t *testing.T, options string) result {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			o.mu.Lock()
 			defer o.mu.Unlock()
-			w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
 			w.Header().Set("Connection", "close") // A client repeats a GET that fails on a reused connection.
 			if value := answer(w, r, r.URL.Query().Get("node")); value != nil {
 				body, _ := api.Marshal(value)
@@ -101,7 +100,7 @@ func (o *outage) run(t *testing.T, options string) result {
 	handle("GET /jobs/j/why", o.why)
 	handle("GET /jobs/j/runs/{id}", o.record)
 	handle("GET /jobs/j/runs/{id}/logs", o.logs)
-	server := httptest.NewServer(mux)
+	server := httptest.NewServer(agentHandler(mux.ServeHTTP))
 	defer server.Close()
 	return runWithClock(o.now, map[string]string{envAddress: server.URL}, strings.Fields("job run j "+options)...)
 }

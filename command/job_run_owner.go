@@ -32,12 +32,12 @@ func (c *command) ownerIn(ctx context.Context, cluster *api.Cluster) string {
 
 // withOwnerHint adds the command that starts the job on its owner to the refusal of a node, if that command would help.
 func (c *jobRun) withOwnerHint(ctx context.Context, refusal *failure) *failure {
-	line := shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode)
+	line := shellJoin("yacron2", "run", c.job, "-node", api.OwnerNode)
 	switch owner := c.owner(ctx); {
 	case c.node == api.OwnerNode, owner != "" && owner == c.node:
 		return refusal
 	case owner != "":
-		line = c.shortForm("run")
+		line = c.lineFor("run")
 	}
 	return refusal.withHint("%s starts the job on the node where it is scheduled to run", line+textIf(len(c.set) > 0, " with the same -set options"))
 }

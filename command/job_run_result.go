@@ -43,9 +43,6 @@ type runWaiter struct {
 
 // waitForRun returns the record of a run when it has ended. With -wait, it prints the output.
 func (c *jobRun) waitForRun(ctx context.Context, start api.Start) (*api.Run, error) {
-	if start.Node == "" {
-		return nil, errors.New("the job was started, but the agent is too old to wait for it")
-	}
 	w := runWaiter{jobRun: c, start: start, lastAnswer: c.Now()}
 	w.out = runOutput{jobRun: c, run: start.RunID, prefix: c.prefixOf(start)}
 	var pause retryPause

@@ -56,7 +56,7 @@ func (s *scriptedHosts) serve(t *testing.T) string {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "id: "+r.PathValue("id")+"-1\nevent: line\ndata: {\"line\": \"output\"}\n\nevent: end\ndata: {}\n\n")
 	})
-	server := httptest.NewServer(mux)
+	server := httptest.NewServer(agentHandler(mux.ServeHTTP))
 	t.Cleanup(server.Close)
 	return server.URL
 }
@@ -157,7 +157,7 @@ Failed: c-fails
 Away: b-away
 Not tried: d, e
 `, "error: stopped, because 1 host failed and -max-failures is 0\n" +
-		"hint: to continue with the untried hosts: yacron2 job run j -node d,e -batch 1 -wait -address " + address + "\n"}
+		"hint: to continue with the untried hosts: yacron2 run j -node d,e -batch 1 -wait -address " + address + "\n"}
 	assert.Equal(t, want, got)
 }
 
@@ -182,7 +182,7 @@ func TestStoppedRollCanBeContinued(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j", Parameters: []api.Parameter{{Name: "KEY"}}}, names: strings.Fields("a-fails b-fails c d")}
 	env := map[string]string{envAddress: hosts.serve(t)}
 	advice := advisedCommands(run(t, env, strings.Fields("job run j -node web -batch 1 -max-failures 1 -set KEY=secret -token secret")...))
-	require.Equal(t, []string{"job run j -node c,d -batch 1 -max-failures 1 -set KEY=<value> -token <value>"}, advice)
+	require.Equal(t, []string{"run j -node c,d -batch 1 -max-failures 1 -set KEY=<value> -token <value>"}, advice)
 	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], placeholder, "secret"))...).requireCode(t, exitOK)
 	assert.Equal(t, hosts.names, hosts.started, "hosts that both commands have started")
 }

@@ -34,7 +34,7 @@ func TestWaitPrintsALongLineAsItWasStored(t *testing.T) {
 }
 
 func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "id: run-0.4\nevent: line\ndata: {\"line\": \"half\", \"partial\": true}\n\n")
 	}))

@@ -132,8 +132,7 @@ func TestCancelWaitsForTheEnd(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var answers atomic.Int64
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				w.Header().Set(api.HeaderScope, api.ScopeCluster)
+			server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 				job := api.Job{RunningOn: []api.RunningRun{{ID: "other", Node: "c"}}}
 				switch {
 				case r.Method == http.MethodPost:
@@ -164,8 +163,8 @@ func TestCancelWaitsForTheEnd(t *testing.T) {
 
 func TestJobCancelFindsTheNodes(t *testing.T) {
 	job := api.Job{Name: "long", RunningOn: []api.RunningRun{{Node: "c"}, {Node: "b"}, {Node: "c"}}}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch w.Header().Set(api.HeaderScope, api.ScopeCluster); {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
+		switch {
 		case r.URL.Path == "/jobs/idle":
 			_ = json.NewEncoder(w).Encode(api.Job{Name: "idle"})
 		case r.Method == http.MethodGet:
@@ -178,14 +177,14 @@ func TestJobCancelFindsTheNodes(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
-	run(t, env, "job", "cancel", "long").expect(t, exitFailed, nil, []string{"is not running\nhint: it runs on b, c: use -node, or yacron2 cancel long\n"})
+	run(t, env, "job", "cancel", "long").expect(t, exitMisuse, nil, []string{"running on several nodes: b, c"})
 	run(t, env, "job", "cancel", "long", "-node=all").expect(t, exitOK, []string{"Cancelled long on b.\nCancelled long on c.\n"}, nil)
 	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, exitFailed, nil, []string{"idle is not running on any node"})
 }
 
 func TestCancelAsksTheOwnerIfNoRunIsKnown(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch w.Header().Set(api.HeaderScope, api.ScopeCluster); {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
+		switch {
 		case r.URL.Path == "/cluster":
 			_ = json.NewEncoder(w).Encode(api.Cluster{Enabled: true, NodeName: "a", Leader: "b"})
 		case r.Method == http.MethodGet:
@@ -202,12 +201,11 @@ func TestCancelAsksTheOwnerIfNoRunIsKnown(t *testing.T) {
 	env := map[string]string{envAddress: server.URL}
 	run(t, env, "cancel", "waiting").expect(t, exitOK, []string{"Cancelled waiting on b.\n"}, nil)
 	run(t, env, "cancel", "idle").expect(t, exitFailed, nil, []string{"is not running here"})
-	run(t, env, "job", "cancel", "waiting").expect(t, exitFailed, nil, []string{"is not running here"})
 }
 
 func TestJobRunAndCancel(t *testing.T) {
 	var asked string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
 			_, _ = io.WriteString(w, `[{"name": "backup"}]`)
 			return
@@ -218,6 +216,8 @@ func TestJobRunAndCancel(t *testing.T) {
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 		case strings.Contains(asked, "/off/"):
 			http.Error(w, "job 'off' is disabled", http.StatusConflict)
+		case strings.HasSuffix(asked, "/start"):
+			_ = json.NewEncoder(w).Encode(api.Start{State: api.StartStarted})
 		}
 	}))
 	t.Cleanup(server.Close)

@@ -147,7 +147,7 @@ func runText(r *api.Run, now time.Time) string {
 	return exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now) + prefixed(" on ", r.Node)
 }
 
-// causeText says why a run did not succeed. Agents before version 0.3 do not send it in words.
+// causeText says why a run did not succeed.
 func causeText(r *api.Run) string { return cmp.Or(r.Cause, string(r.FailReason)) }
 
 // reasonText is causeText with the notes of the run, except a first one that only repeats the cause.

@@ -16,8 +16,7 @@ is no leader, it explains why and suggests a fix.
 Exit codes: 0 there is a leader, 2 there is none or Leader jobs cannot run, as
 in a conflict, 1 the request failed. With distribution: spread, a quorum takes
 the place of the leader. An agent without a cluster or without electLeader has
-no leader. During an upgrade from 0.2 or earlier, the exit code is 0 as soon as
-the nodes of both versions together are a majority.`)
+no leader.`)
 	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -40,7 +39,6 @@ the nodes of both versions together are a majority.`)
 		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
 			result.Advice = advice(&cluster)
 		}
-		yes = yes || !*self && awaitsUpgrade(&cluster)
 		err = c.show(result, err, func() {
 			if !*self && !clusterOff(c.Env, &cluster) {
 				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -128,16 +130,52 @@ func golden(t *testing.T, name, text string) {
 	}
 }
 
+// agentHandler adds what every agent does to a handler: it tells its version.
+func agentHandler(next http.HandlerFunc) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(api.HeaderVersion, version.Version)
+		if r.URL.Path == "/version" {
+			_, _ = io.WriteString(w, version.Version)
+			return
+		}
+		next(w, r)
+	})
+}
+
+// emptyAnswers are those of an agent that has nothing to report.
+var emptyAnswers = map[string]string{
+	"/node": "{}", "/overview": "{}", "/problems": "[]", "/silences": "[]", "/planned": "[]", "/removed-runs": "[]",
+}
+
+// selectJobs applies the query of GET /jobs.
+func selectJobs(jobs []api.Job, query url.Values) []api.Job {
+	name, match, host := query.Get("name"), query.Get("match"), query.Get("host")
+	return slices.DeleteFunc(slices.Clone(jobs), func(j api.Job) bool {
+		return name != "" && j.Name != name || !matchesAny([]string{match}, j.Name) || host != "" && j.Host != "" && j.Host != host
+	})
+}
+
 // serve answers like an agent: path to answer, marshalled unless it is a string.
 func serve(t *testing.T, answers map[string]any) string {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		value, ok := answers[r.URL.EscapedPath()]
+		if !ok {
+			value, ok = emptyAnswers[r.URL.Path]
+		}
+		if !ok && strings.HasSuffix(r.URL.Path, "/definition") {
+			value, ok = api.JobDefinition{File: "jobs.yaml"}, true
+		}
+		if jobs, isList := answers["/jobs"].([]api.Job); isList && !ok && r.URL.Path == "/job-groups" {
+			value, ok = api.GroupedJobs{Jobs: jobs}, true
+		}
+		if jobs, isList := value.([]api.Job); isList {
+			value = selectJobs(jobs, r.URL.Query())
+		}
 		if !ok {
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 			return
 		}
-		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
 		text, ok := value.(string)
 		if !ok {
 			data, err := api.Marshal(value)

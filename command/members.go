@@ -24,12 +24,12 @@ they differ, any problems, and how to fix them.
   self         the connected agent
   agreed       has the same jobs
   syncing      has had different jobs for a short time
-  drifted      has had different jobs for longer, or runs a version before 0.3
+  drifted      has had different jobs for longer
   unreachable  cannot be contacted
   untrusted    one side rejected the other's certificate
   conflict     has the same name as the connected agent
   no vote      has joined, and waits for the cluster's jobs or for a third node
-  voter        is a voter on version 0.3 (shown only by agents without a vote)
+  voter        has a vote, but the connected agent knows it only from the list
 
 In a cluster that was made by "cluster init", ROLE is voter, worker or confined
 (a confined worker). Only voters count toward the quorum.
@@ -53,7 +53,7 @@ configured cluster is not running, 2 invalid usage.`)
 		}
 		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) ||
 			slices.ContainsFunc(cluster.Roster, func(m api.RosterMember) bool { return m.JobSetID != "" && m.JobSetID != cluster.JobSetID }) {
-			result.Differences, _ = c.client.Differences(ctx) // older agents cannot tell, and the list is useful without it
+			result.Differences, _ = c.client.Differences(ctx) // the list is useful without it
 		}
 		if cluster.Enabled && cluster.Lease == nil {
 			status, _ := c.client.ApplyStatus(ctx) // as above

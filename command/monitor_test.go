@@ -34,7 +34,7 @@ func lineServer(t *testing.T, n int) (address string, asked *[]string) {
 	var mu sync.Mutex
 	lines, sent := someLines(), 0
 	asked = new([]string)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
 		*asked = append(*asked, r.URL.RequestURI()+" "+r.Header.Get("Last-Event-ID"))
@@ -102,7 +102,7 @@ func TestMonitorReconnects(t *testing.T) {
 
 func TestMonitorReconnectsThroughAProxy(t *testing.T) {
 	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		w.WriteHeader([]int{http.StatusOK, http.StatusBadGateway, http.StatusForbidden}[requests.Add(1)-1])
 	}))
@@ -117,7 +117,7 @@ func TestMonitorReconnectsThroughAProxy(t *testing.T) {
 func TestMonitorGivesUp(t *testing.T) {
 	var once sync.Once
 	closing := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, ": ping\n\n")
 		once.Do(func() { close(closing) })

@@ -115,7 +115,7 @@ func (c *command) drainError(ctx context.Context, subcommand string, err error) 
 		return failf("a confined worker cannot %s any node, including itself", subcommand).
 			withHint("on a voter, run: %s", plain(shellJoin("yacron2", "node", subcommand, node)))
 	}
-	return ifNotFound(err, failf("the agent does not know that node, or is too old to drain nodes").withHint("yacron2 members lists the nodes"))
+	return ifNotFound(err, failf("the agent does not know that node").withHint("yacron2 members lists the nodes"))
 }
 
 // drainOf returns nil unless a node is drained.

@@ -75,8 +75,7 @@ func declared(parameters []api.Parameter, set map[string]string) map[string]stri
 }
 
 // valuesForRepeat divides the values of -set among the jobs to repeat. It checks that no value is left over and that none
-// is lacking, so that a mistake repeats none of the jobs. It adds and prints the values of the earlier start. The job's
-// owner may be an agent before 0.9, which would use the defaults.
+// is lacking, so that a mistake repeats none of the jobs. It adds and prints the values of the earlier start.
 func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
 	byJob, unused := make(map[string]map[string]string), maps.Clone(set)
 	var inherited []inheritance

@@ -35,7 +35,7 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		if len(c.args) == 0 {
 			return usagef("a directory is required")
 		}
-		current, err := definitions(ctx, c.client)
+		current, err := c.client.Definitions(ctx)
 		if err != nil {
 			return err
 		}
@@ -54,12 +54,6 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		}
 		return err
 	}
-}
-
-// definitions returns the jobs of an agent.
-func definitions(ctx context.Context, client *api.Client) (api.Definitions, error) {
-	current, err := client.Definitions(ctx)
-	return current, ifNotFound(err, tooOld("to compare jobs").withHint("it needs version 0.3 or later"))
 }
 
 // agentHost is this machine in the time zone of an agent.

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -28,17 +27,17 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 	if len(vanishing) == 0 {
 		return
 	}
-	jobs, err := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Host: p.Node})
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Host: p.Node})
 	if err != nil {
 		c.warnf("the plan does not list the pauses and problems that it ends: %v", err)
 		return
 	}
 	silences, err := c.client.Silences(ctx)
-	if err != nil && api.StatusOf(err) != http.StatusNotFound { // older agents have no silences
+	if err != nil {
 		c.warnf("the plan does not list the silences that it ends: %v", err)
 	}
 
-	planned := laterPeriods(ctx, c.client)
+	planned := c.laterPeriods(ctx)
 	added := p.namesWith(actionAdd)
 	var running []string
 	for _, j := range jobs {
@@ -148,7 +147,7 @@ func marksOf(j *api.Job, formerName string, silences []api.Silence, planned []ap
 			m.Planned = append(m.Planned, p)
 		}
 	}
-	for _, condition := range healthOf(j, false).Conditions {
+	for _, condition := range healthOf(j).Conditions {
 		if condition.IsProblem() {
 			m.Problems = append(m.Problems, condition.Kind)
 		}

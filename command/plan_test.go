@@ -148,7 +148,6 @@ func TestPlanFails(t *testing.T) {
 		{[]string{"-detailed-exitcode", jobsDir(t, "jobs: [{name: a, comand: x}]")}, exitFailed, "jobs.yaml:1:18"},
 		{[]string{filepath.Join(dir, "absent")}, exitFailed, "cannot read"},
 		{[]string{"-address", nobody, dir}, exitFailed, "is it running?"},
-		{[]string{"-address", serve(t, nil), dir}, exitFailed, "too old"},
 	} {
 		run(t, env, append([]string{"plan"}, test.args...)...).expect(t, test.code, nil, []string{test.err})
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -86,14 +85,11 @@ func localPeriodText(p *api.PlannedPeriod, zone *time.Location) string {
 	return textIf(fromOffset != 0 || untilOffset != 0, "from "+from.Format(layout)+" until "+until.Format(layout))
 }
 
-// explainPlanningError distinguishes an unknown job or node from an agent that cannot plan periods.
+// explainPlanningError explains an unknown job or node, and invalid options.
 func (c *command) explainPlanningError(ctx context.Context, err error, period *api.PlannedPeriod) error {
 	refusal, ok := errors.AsType[*api.Error](err)
 	if !ok || refusal.StatusCode != http.StatusNotFound {
-		return queryError(err, nil)
-	}
-	if _, listErr := c.client.PlannedPeriods(ctx); listErr != nil {
-		return ifNotFound(listErr, tooOld("for -from"))
+		return queryError(err)
 	}
 	if period.Job != "" {
 		return c.unknownJob(ctx)
@@ -109,11 +105,11 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 		return c.checkPlanning(ctx, &period, result)
 	}
 	if api.StatusOf(err) != http.StatusNotFound {
-		return queryError(err, nil)
+		return queryError(err)
 	}
 	periods, err := c.client.PlannedPeriods(ctx)
 	if err != nil {
-		return ifNotFound(err, tooOld("for -from"))
+		return err
 	}
 	f := failf("no %s is planned from %s", periodSubject(&period), instantText(period.From))
 	periods = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Kind != period.Kind })
@@ -133,40 +129,24 @@ func (c *command) checkPlanning(ctx context.Context, period *api.PlannedPeriod, 
 	return c.checkReach(ctx, period.Match, result.Unreached)
 }
 
-// laterPeriods returns the planned periods that have not begun. An older agent or a proxy may refuse the route, and the
-// result is then empty.
-func laterPeriods(ctx context.Context, client *api.Client) []api.PlannedPeriod {
-	periods, _ := client.PlannedPeriods(ctx)
+// laterPeriods returns the planned periods that have not begun. If the request fails, it prints a warning.
+func (c *command) laterPeriods(ctx context.Context) []api.PlannedPeriod {
+	periods, err := c.client.PlannedPeriods(ctx)
+	if err != nil {
+		c.warnf("cannot list the planned pauses and silences: %v", err)
+	}
 	return slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun })
 }
 
-// addPeriods adds the planned periods that begin within a week to the status, and names the nodes that ignore planned periods.
+// addPeriods adds the planned periods that begin within a week to the status.
 func (s *overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
 	const week = 7 * 24 * time.Hour
-	if older := nodesWithoutPlanning(s.Cluster); len(periods) > 0 && len(older) > 0 {
-		s.Notes = append(s.Notes, "these nodes ignore planned pauses and silences, even after they have begun: "+
-			namesText(older, listedHosts)+"; upgrade them to version 0.10 or later")
-	}
 	s.Planned = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun || p.From.Sub(now) > week })
-}
-
-// versionWithoutPlanning matches the releases before 0.10.
-var versionWithoutPlanning = lazyregexp.New(`^0\.[1-9]\.`)
-
-// nodesWithoutPlanning returns the nodes that are known to be too old for planned periods. Only a cluster that was made
-// by "cluster init" reports the versions of its nodes.
-func nodesWithoutPlanning(cluster *api.Cluster) (nodes []string) {
-	for _, m := range cluster.Roster {
-		if versionWithoutPlanning().MatchString(m.Version) {
-			nodes = append(nodes, m.Name)
-		}
-	}
-	return nodes
 }
 
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
 func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod) {
-	for _, p := range laterPeriods(ctx, c.client) {
+	for _, p := range c.laterPeriods(ctx) {
 		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Node == ended.Node {
 			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
 		}

@@ -50,22 +50,4 @@ func TestMisuseOfPlannedPeriods(t *testing.T) {
 	} {
 		run(t, env, strings.Fields(line)...).expect(t, exitMisuse, nil, []string{want})
 	}
-	for _, name := range []string{"pause", "resume", "silence", "unsilence"} {
-		run(t, env, name, "j", "-from", "2026-03-06").expect(t, exitFailed, nil, []string{"the agent is too old for -from"})
-	}
-}
-
-func TestStatusNamesTheNodesThatIgnorePlannedPeriods(t *testing.T) {
-	notes := func(version string, periods ...api.PlannedPeriod) string {
-		s := overall{Cluster: &api.Cluster{Roster: []api.RosterMember{{Name: "a", Version: "0.10.0"}, {Name: "b", Version: version}}}}
-		s.addPeriods(periods, noon)
-		return strings.Join(s.Notes, "\n")
-	}
-	later := api.PlannedPeriod{From: api.At(noon.Add(time.Hour))}
-	assert.Contains(t, notes("0.9.0", later), ": b; upgrade", "notes before a period")
-	assert.Contains(t, notes("0.9.0", api.PlannedPeriod{Begun: true}), ": b; upgrade", "notes during a period")
-	assert.Empty(t, notes("0.9.0"), "notes without a period")
-	for _, version := range []string{"", "0.10.0", "1.0.0", "0.0.0-20261222100000-18c2ff9d1a2b"} {
-		assert.Empty(t, notes(version, later), "notes for version %q", version)
-	}
 }

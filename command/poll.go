@@ -44,7 +44,7 @@ func (n pollNamer) trigger(ctx context.Context, job, node, trigger string) strin
 	}
 	jobs, isKnown := n.jobs[job]
 	if !isKnown {
-		jobs, _ = queryJobs(ctx, n.client, api.JobQuery{Name: job}) // only for the wording
+		jobs, _ = n.client.QueryJobs(ctx, api.JobQuery{Name: job}) // only for the wording
 		n.jobs[job] = jobs
 	}
 	return pollTrigger(trigger, slices.ContainsFunc(jobs, func(j api.Job) bool { return j.Polls && (j.Host == "" || j.Host == node) }))

@@ -11,7 +11,7 @@ import (
 // serveReload answers a reload with a status.
 func serveReload(t *testing.T, code int, status api.ConfigStatus) map[string]string {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost || r.URL.Path != "/reload" {
 			t.Errorf("asked %s %s", r.Method, r.URL.Path)
 		}

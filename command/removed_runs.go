@@ -6,24 +6,23 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // This file shows the runs that continue after their jobs were renamed or removed.
 
-// removedRuns returns the runs of removed jobs that match a query. An older agent or a proxy may refuse the route, and the
-// result is then empty.
-func removedRuns(ctx context.Context, client *api.Client, q api.JobQuery) []api.RemovedRun {
-	runs, _ := client.RemovedRuns(ctx)
-	return slices.DeleteFunc(runs, func(r api.RemovedRun) bool {
-		return q.Match != "" && !history.Match(q.Match, r.Job) || q.Host != "" && r.Node != q.Host
-	})
+// removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
+func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) bool) []api.RemovedRun {
+	runs, err := c.client.RemovedRuns(ctx)
+	if err != nil {
+		c.warnf("cannot list the runs of removed jobs: %v", err)
+	}
+	return slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return !selects(r) })
 }
 
 // printRemovedRuns prints up to limit runs, each with the command that ends it.
 func printRemovedRuns(e Env, runs []api.RemovedRun, limit int) {
 	rows := each(runs[:min(len(runs), limit)], func(r api.RemovedRun) []string {
-		return []string{r.Job, removedRunText(r, e.Now()), shellJoin("yacron2", "job", "cancel", r.Job, "-node", r.Node)}
+		return []string{r.Job, removedRunText(r, e.Now()), shellJoin("yacron2", "cancel", r.Job, "-node", r.Node)}
 	})
 	if left := len(runs) - len(rows); left > 0 {
 		rows = append(rows, []string{count(left, "more run"), "yacron2 job list shows all runs", ""})

@@ -38,11 +38,9 @@ receivers, 2 invalid usage.`)
 
 func (c *command) testReports(ctx context.Context, node string) ([]api.ReportAnswer, error) {
 	if c.job == "" {
-		answers, err := c.client.TestOnProblem(ctx, node)
-		return answers, ifNotFound(err, tooOld("for onProblem"))
+		return c.client.TestOnProblem(ctx, node)
 	}
-	answers, err := c.client.OnNode(node).TestReports(ctx, c.job)
-	return answers, c.orTooOld(ctx, err, "test reports")
+	return c.client.OnNode(node).TestReports(ctx, c.job)
 }
 
 func printReports(e Env, answers []api.ReportAnswer) {

@@ -11,11 +11,11 @@ import (
 func TestReportTest(t *testing.T) {
 	const good = `{"hook": "onFailure", "reporter": "slack", "delivered": true, "answer": "200 OK: ok"}`
 	const bad = `{"hook": "onSuccess", "reporter": "mail", "delivered": false, "answer": "535 no\u001b[31m"}`
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case r.URL.Path == "/jobs":
-			_, _ = io.WriteString(w, `[{"name": "old"}, {"name": "backup"}]`)
-		case r.Method != http.MethodPost || !strings.HasSuffix(r.URL.Path, "/test-reports") || strings.HasPrefix(r.URL.Path, "/jobs/old") || strings.HasPrefix(r.URL.Path, "/jobs/bakcup"):
+		case r.URL.Path == "/job-groups":
+			_, _ = io.WriteString(w, `{"jobs": [{"name": "backup"}]}`)
+		case r.Method != http.MethodPost || !strings.HasSuffix(r.URL.Path, "/test-reports") || strings.HasPrefix(r.URL.Path, "/jobs/bakcup"):
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 		case r.URL.String() == "/test-reports":
 			_, _ = io.WriteString(w, `[{"hook": "onProblem", "reporter": "slack", "delivered": true, "answer": "200 OK", "node": "b", "untested": "a was not tested"}]`)
@@ -37,7 +37,6 @@ func TestReportTest(t *testing.T) {
 	run(t, env, "report", "test", "backup").expect(t, exitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
 	run(t, env, "report", "test", "-format=json", "backup").expect(t, exitFailed, []string{`"delivered": false`}, nil)
 	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"silent has no report receivers", "onProblem"})
-	run(t, env, "report", "test", "old").expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "report", "test", "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
 	run(t, map[string]string{envAddress: nobody}, "report", "test", "good").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
 }

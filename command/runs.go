@@ -59,7 +59,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 			}
 			page, err := c.client.QueryRuns(ctx, q)
 			if err != nil {
-				return queryError(err, tooOld("to list the runs of all jobs").withHint("use yacron2 job history JOB"))
+				return queryError(err)
 			}
 			if c.format == formatTable {
 				polls.renameRecords(ctx, page.Runs)

@@ -13,7 +13,7 @@ import (
 func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int) error {
 	answer, err := c.client.RunTotals(ctx, q, api.TotalsByJob)
 	if err != nil {
-		return queryError(err, tooOld("to sum up runs").withHint("use yacron2 runs -format=csv"))
+		return queryError(err)
 	}
 	totals := answer.Totals
 	if limit > 0 {

@@ -19,7 +19,7 @@ import (
 // serveRuns answers GET /runs with two records in a page, and returns the queries that it gets.
 func serveRuns(t *testing.T, all api.RunPage) (env map[string]string, queries chan string) {
 	queries = make(chan string, 100)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		queries <- r.URL.RawQuery
 		from, _ := strconv.Atoi(r.FormValue("cursor"))
 		limit, _ := strconv.Atoi(r.FormValue("limit"))
@@ -82,7 +82,6 @@ func TestRunsSaysWhatIsMissing(t *testing.T) {
 
 func TestRunsErrors(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, nil)}
-	run(t, env, "runs").expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "runs", "-from=yesterday").expect(t, exitMisuse, nil, []string{"expected a time such as 2h"})
 	run(t, env, "runs", "-format=xml").expect(t, exitMisuse, nil, []string{"table, csv or json"})
 	run(t, env, "runs", "-n=-1").expect(t, exitMisuse, nil, []string{"above 0"})
@@ -111,9 +110,5 @@ func TestRunsSummary(t *testing.T) {
 		run(t, env, "runs", "-summary", "-n=1", "-format=json").decode(t, &got)
 		require.Len(t, got, 1, "totals")
 		assert.Equal(t, "backup", got[0].Name, "slowest job")
-	})
-	t.Run("an older agent", func(t *testing.T) {
-		older := map[string]string{envAddress: serve(t, nil)}
-		run(t, older, "runs", "-summary").expect(t, exitFailed, nil, []string{"too old"})
 	})
 }

@@ -35,7 +35,7 @@ func TestTablesCoverTheCluster(t *testing.T) {
 func requests(t *testing.T, scope, body string) (env map[string]string, asked *[]string) {
 	t.Helper()
 	asked = new([]string)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		*asked = append(*asked, r.Method+" "+r.URL.String())
 		if r.URL.Query().Has("scope") {
 			w.Header().Set(api.HeaderScope, scope)
@@ -53,7 +53,7 @@ func TestScopeOfQuestions(t *testing.T) {
 	for options, want := range map[string]string{
 		"":                             "GET /jobs/a/runs?scope=cluster",
 		"-cluster=false":               "GET /jobs/a/runs",
-		"-format=json":                 "GET /jobs/a/runs, GET /cluster",
+		"-format=json":                 "GET /jobs/a/runs?scope=cluster",
 		"-format=json -cluster":        "GET /jobs/a/runs?scope=cluster",
 		"-cluster -n=1 -format=table":  "GET /jobs/a/runs?scope=cluster",
 		"-format=json -cluster=false ": "GET /jobs/a/runs",
@@ -66,20 +66,6 @@ func TestScopeOfQuestions(t *testing.T) {
 		}
 	}
 	run(t, nil, "job", "history", "a", "-cluster=perhaps").expect(t, exitMisuse, nil, []string{"must be true or false"})
-}
-
-// An agent that is too old answers for its own node, and must not be asked to do something on
-// all nodes: it would do so on its own.
-func TestOldAgents(t *testing.T) {
-	const tooOld = "the agent is too old to return data for all nodes of the cluster"
-	env, asked := requests(t, "", `{"name": "a"}`)
-	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no finished runs yet\n"}, []string{"hint: " + tooOld + ": showing only its own node\n"})
-	for _, command := range []string{"job list", "job show a", "job history a", "job logs a", "why a", "job pause a", "job resume a"} {
-		run(t, env, append(strings.Fields(command), "-cluster")...).expect(t, exitFailed, nil, []string{tooOld})
-	}
-	if all := strings.Join(*asked, ", "); strings.Contains(all, "POST") {
-		t.Errorf("sent %s", all)
-	}
 }
 
 func TestPauseOnAllNodes(t *testing.T) {

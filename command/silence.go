@@ -51,7 +51,7 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 		}
 		result, err := c.client.Silence(ctx, api.SilenceRequest{Match: c.job, Node: *node, Seconds: new(length.Seconds()), Note: *note, By: author})
 		if err != nil {
-			return c.explainSilenceError(ctx, err)
+			return silenceError(err)
 		}
 		defer c.warnOfSilence(result)
 		return c.show(result, nil, func() {
@@ -86,7 +86,7 @@ Exit codes: 0 ended, 1 the request failed or there is no such silence,
 			return c.noSuchSilence(ctx, *node)
 		}
 		if err != nil {
-			return c.explainSilenceError(ctx, err)
+			return silenceError(err)
 		}
 		c.printf("Ended the silence of %s.\n", plain(silenceSubject(c.job, *node)))
 		c.warnOfSilence(result)
@@ -108,27 +108,25 @@ func (c *command) checkSilenceTarget(node string) error {
 	return nil
 }
 
-// explainSilenceError distinguishes an unknown job or node from an agent that does not support silences.
-func (c *command) explainSilenceError(ctx context.Context, err error) error {
+// silenceError explains an unknown job or node, and invalid options.
+func silenceError(err error) error {
 	if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.StatusCode == http.StatusNotFound {
-		if _, listErr := c.client.Silences(ctx); listErr == nil {
-			return failf("%s", refusal.Message())
-		}
+		return failf("%s", refusal.Message())
 	}
-	return queryError(err, tooOld("for silences"))
+	return queryError(err)
 }
 
 // noSuchSilence returns an error that suggests the commands for the existing silences.
 func (c *command) noSuchSilence(ctx context.Context, node string) error {
 	silences, err := c.client.Silences(ctx)
 	if err != nil {
-		return ifNotFound(err, tooOld("for silences"))
+		return err
 	}
 	f := failf("there is no silence of %s", silenceSubject(c.job, node))
 	for _, s := range silences[:min(len(silences), listedItems)] {
 		f = f.withHint("to end a different silence: %s", unsilenceLine(s))
 	}
-	for _, p := range laterPeriods(ctx, c.client) {
+	for _, p := range c.laterPeriods(ctx) {
 		if p.Kind == api.PlannedSilence && len(f.hints) < listedItems {
 			f = f.withHint("to withdraw a planned silence: %s", withdrawLine(&p))
 		}

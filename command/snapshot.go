@@ -30,7 +30,7 @@ Needs the scope operate.`)
 		}
 		snapshot, err := c.client.Snapshot(ctx)
 		if err != nil {
-			return ifNotFound(err, tooOld("for snapshots"))
+			return err
 		}
 		defer snapshot.Close()
 		if path == "-" {
@@ -80,7 +80,7 @@ nothing. Needs the scope operate, and an agent with a dataDir.`)
 		if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
 			return failf("%s: %s", path, refused.Message()).withHint("nothing was restored")
 		} else if err != nil {
-			return ifNotFound(err, tooOld("for snapshots"))
+			return err
 		}
 		c.printf("Added %d of %s\n", n.Added, count(n.Records, "record"))
 		warnOfUnrestored(c, n)

@@ -19,7 +19,7 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	agent := func(data []byte) map[string]string {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/gzip")
 			_, _ = w.Write(data)
 		}))
@@ -40,7 +40,7 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 }
 
 func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Write([]byte(`{"records": 20, "added": 6, "too_old": 2, "no_room": 3, "conflicting": 4, "future": 5, "shortened": 1}`))
 	}))
@@ -54,6 +54,5 @@ func TestSnapshotErrors(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "none")
 	run(t, env, "snapshot", "save").expect(t, exitMisuse, nil, []string{"one file name"})
 	run(t, env, "snapshot", "save", "-").expect(t, exitMisuse, nil, []string{"binary data"})
-	run(t, env, "snapshot", "save", path).expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "snapshot", "restore", path).expect(t, exitFailed, nil, []string{path})
 }

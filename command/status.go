@@ -3,9 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -91,7 +89,7 @@ type overall struct {
 
 	RemovedRuns []api.RemovedRun `json:"removed_runs,omitempty"` // in progress; Running does not count them
 
-	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
+	Node    *api.Node    `json:"node,omitempty"`
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
 	pausedHere []statusItem       // the NodePauses of the connected node
@@ -140,22 +138,28 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if err != nil {
 		return nil, err
 	}
-	jobs, err := fetchOverview(ctx, e, client)
+	jobs, err := client.Overview(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := &overall{State: stateOK, Cluster: &cluster, subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
-	// An older agent or a proxy may refuse the route. The problems of all hosts then count as not silenced.
-	s.Silences, _ = client.Silences(ctx)
+	if s.Silences, err = client.Silences(ctx); err != nil {
+		return nil, err
+	}
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
-	periods, _ := client.PlannedPeriods(ctx) // An older agent or a proxy may refuse the route.
+	periods, err := client.PlannedPeriods(ctx)
+	if err != nil {
+		return nil, err
+	}
 	s.addPeriods(periods, e.Now())
-	s.RemovedRuns = removedRuns(ctx, client, api.JobQuery{})
+	if s.RemovedRuns, err = client.RemovedRuns(ctx); err != nil {
+		return nil, err
+	}
 	s.noteSlowNodes()
-	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
+	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node.Unfolded {
 		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")
 	}
 	switch {
@@ -178,30 +182,6 @@ func (s *overall) noteSlowNodes() {
 	}
 }
 
-// fetchOverview falls back on the list of all jobs if an older agent or a proxy refuses the route.
-func fetchOverview(ctx context.Context, e Env, client *api.Client) (api.Overview, error) {
-	overview, err := client.Overview(ctx)
-	if err == nil || ctx.Err() != nil {
-		return overview, err
-	}
-	jobs, err := client.AllNodes().Jobs(ctx)
-	if errors.Is(err, api.ErrNodeOnly) {
-		e.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
-		jobs, err = client.Jobs(ctx)
-	}
-	return overviewOf(jobs), err
-}
-
-func overviewOf(jobs []api.Job) api.Overview {
-	overview := api.Overview{Jobs: len(jobs), Notable: jobs, Chained: slices.Collect(maps.Keys(chainedJobs(jobs)))}
-	for _, j := range jobs {
-		if j.Running {
-			overview.Running++
-		}
-	}
-	return overview
-}
-
 func (s *overall) exitCode() exitCode {
 	switch s.State {
 	case stateTrouble:
@@ -217,10 +197,7 @@ const peerCertificate = "node "
 
 // certificates returns those of the agent, and those that its peers have presented.
 func (s *overall) certificates() []api.Certificate {
-	list := slices.Clone(s.Cluster.Certificates)
-	if s.Node != nil {
-		list = slices.Clone(s.Node.Certificates)
-	}
+	list := slices.Clone(s.Node.Certificates)
 	for _, p := range s.Cluster.Peers {
 		if p.Status != api.PeerSelf && !p.CertificateExpires.IsZero() {
 			list = append(list, api.Certificate{
@@ -290,7 +267,7 @@ func (s *overall) addJobs(overview api.Overview, now time.Time) {
 		chained[name] = true
 	}
 	for _, j := range overview.Notable {
-		health := healthOf(&j, chained[j.Name])
+		health := healthOf(&j)
 		for _, list := range s.lists() {
 			item, found := itemFor(&j, health, list.kind, now)
 			if !found {
@@ -369,19 +346,13 @@ func (s *overall) headline() string {
 
 // summaryRows returns the labels and values above the table of jobs. The address stands for an agent without a name.
 func (s *overall) summaryRows(address string, now time.Time) [][2]string {
-	name := s.Cluster.NodeName
-	if s.Node != nil {
-		name = s.Node.Name
-	}
-	rows := [][2]string{{"Asked", cmp.Or(name, address)}}
+	rows := [][2]string{{"Asked", cmp.Or(s.Node.Name, address)}}
 	rows = append(rows, clusterRows(s.Cluster)...)
 	rows = append(rows, [2]string{"Jobs", s.jobCounts()})
 	if certs := s.certificates(); len(certs) > 0 {
 		rows = append(rows, [2]string{"Certificates", firstExpiryText(certs, now)})
 	}
-	if s.Node != nil {
-		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
-	}
+	rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
 	for _, text := range s.fold(s.Notes) {
 		rows = append(rows, [2]string{"Note", text})
 	}

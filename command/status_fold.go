@@ -68,8 +68,7 @@ func foldJobs(items []statusItem) (folded []statusItem) {
 // splitByError gives each error of a job that runs on several hosts its own row.
 func (n statusItem) splitByError() statusItem {
 	hasSeveralHosts := slices.ContainsFunc(n.parts, func(part statusItem) bool { return part.Node != n.Node })
-	isGrouped := n.group != "" // Agents before 0.10 do not tell errors apart.
-	if !hasSeveralHosts || !isGrouped {
+	if !hasSeveralHosts || n.group == "" {
 		return n
 	}
 	return withOtherErrors(n.parts)
@@ -102,8 +101,7 @@ func withOtherErrors(items []statusItem) statusItem {
 	return first
 }
 
-// mergeItems returns the item on the first host with the most common cause, extended by the names of the hosts. The
-// causes differ mainly with agents before 0.10.
+// mergeItems returns the item on the first host with the most common cause, extended by the names of the hosts.
 func mergeItems(items []statusItem) statusItem {
 	if len(items) == 1 {
 		return items[0]
@@ -121,7 +119,7 @@ func mergeItems(items []statusItem) statusItem {
 // subject is the host that a trouble or a note is about.
 type subject struct {
 	host   string
-	group  string   // as in api.OpenProblem; "" if the text does not come from a problem, or the agent is older than 0.10
+	group  string   // as in api.OpenProblem; "" if the text does not come from a problem
 	absent bool     // the text says that the host does not respond
 	jobs   []string // that no other node takes over from an absent host
 }

@@ -23,7 +23,7 @@ func largeCluster() api.Cluster {
 }
 
 func failingOn(job, host, cause string) api.Job {
-	failure := api.Condition{Kind: api.ConditionFailing, Node: host, Detail: host + ": " + cause, Advice: "Once the cause is fixed", Command: "yacron2 job run " + job + " -node " + host}
+	failure := api.Condition{Kind: api.ConditionFailing, Node: host, Detail: host + ": " + cause, Advice: "Once the cause is fixed", Command: "yacron2 run " + job + " -node " + host}
 	return api.Job{Name: job, Host: host, Health: &api.JobHealth{Conditions: []api.Condition{failure}}}
 }
 
@@ -70,7 +70,7 @@ func TestJobsOfFewHostsShareARowOnlyToMakeRoom(t *testing.T) {
 	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(items), statusItem.jobOnHost), "rows for nine items")
 }
 
-// failingWith returns a failure as an agent sends it since 0.10.
+// failingWith returns a failure as an agent sends it.
 func failingWith(host, line string) api.Condition {
 	return api.Condition{Kind: api.ConditionFailing, Node: host, Detail: "on " + host + ": exited with code 1", Group: line, ErrorLine: line}
 }

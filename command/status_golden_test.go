@@ -90,7 +90,7 @@ func TestStatusOfNodesAndClusters(t *testing.T) {
 		}},
 		{"a full disk and an expiring certificate", func(a *agentAnswers) {
 			a.node.Disk = &api.Disk{Full: true}
-			a.node.Certificates = []api.Certificate{{Use: "cluster_ca", Expires: api.At(noon.Add(72 * time.Hour))}}
+			a.node.Certificates = []api.Certificate{{Use: "cluster_ca", Expires: api.At(noon.Add(72 * time.Hour)), RenewAt: api.At(noon.Add(-time.Hour))}}
 		}},
 		{"an unstable network", func(a *agentAnswers) { a.addProblem(api.CodeUnstableNetwork, "yacron-b", "yacron-b keeps timing out.") }},
 		{"jobs that fail on one host", func(a *agentAnswers) {

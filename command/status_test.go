@@ -19,12 +19,11 @@ import (
 
 func TestStatus(t *testing.T) {
 	inDays := func(days int) api.Instant { return api.At(noon.AddDate(0, 0, days)) }
-	job := func(j api.Job) []api.Job {
-		j.Name, j.Enabled = "backup", true
-		return []api.Job{j}
+	job := func(conditions ...api.Condition) api.Overview {
+		return api.Overview{Jobs: 1, Notable: []api.Job{{Name: "backup", Health: &api.JobHealth{Conditions: conditions}}}}
 	}
-	failed := &api.Run{Outcome: api.OutcomeFailure, Cause: "exited with code 3", Node: "b", FinishedAt: api.At(noon.Add(-5 * time.Minute))}
-	cancelled := &api.Run{Outcome: api.OutcomeCancelled, Firing: inDays(0)}
+	failed := api.Condition{Kind: api.ConditionFailing, Detail: "on b: exited with code 3", At: api.At(noon.Add(-5 * time.Minute)),
+		Advice: "Once the cause is fixed", Command: "yacron2 run backup"}
 	cluster := func(change func(*api.Cluster)) api.Cluster {
 		c := threeNodes()
 		change(&c)
@@ -32,7 +31,8 @@ func TestStatus(t *testing.T) {
 	}
 	var many []api.Job
 	for i := range 60 {
-		many = append(many, api.Job{Name: fmt.Sprint("job-", i), Enabled: true, Overdue: []string{fmt.Sprint("limit ", i)}, Paused: &api.Pause{Match: "*"}})
+		conditions := []api.Condition{{Kind: api.ConditionOverdue, Detail: fmt.Sprint("limit ", i)}, {Kind: api.ConditionPaused}}
+		many = append(many, api.Job{Name: fmt.Sprint("job-", i), Health: &api.JobHealth{Conditions: conditions}})
 	}
 	for _, c := range []struct {
 		path   string
@@ -40,38 +40,30 @@ func TestStatus(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{"/jobs", job(api.Job{}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{Paused: &api.Pause{By: "ann"}}), exitOK, "paused  backup  until it is resumed by ann"},
-		{"/jobs", job(api.Job{Awaiting: []api.Instant{inDays(-1)}}), exitOK, "1 to approve"},
-		{"/jobs", []api.Job{{Name: "off", LastRun: failed}}, exitOK, "All is well."},
-		{"/jobs", job(api.Job{LastRun: failed}), exitFailed, "failing  backup  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}, FailingOn: []string{"c"}}), exitFailed, "failing  backup  on c"},
-		{"/jobs", job(api.Job{Missed: &api.Missed{Firing: inDays(0), Reason: "no quorum"}}), exitFailed, "Z: no quorum"},
-		{"/jobs", job(api.Job{LastRun: failed, After: []string{"dump"}}), exitFailed, "fixed: yacron2 job run backup"},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeFailure, Firing: inDays(0)}, After: []string{"dump"}}), exitFailed, "chain approve backup -again -at 20"},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Blocked: true}), exitFailed, "until a manual run succeeds"},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled, Attempt: 2}}), exitFailed, "1 failing"},
-		{"/jobs", job(api.Job{Waiting: "in use by x on c"}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{Waiting: "in use by x on c (unreachable)", WaitsFor: []string{"c"}}), exitFailed, "1 overdue"},
-		{"/jobs", job(api.Job{LastRun: cancelled, Command: "x", After: []string{"dump"}}), exitFailed, "chain retry backup -at 20"},
-		{"/jobs", job(api.Job{LastRun: cancelled, Command: "x"}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{LastRun: cancelled, After: []string{"dump"}}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Command: "x", After: []string{"dump"}}), exitOK, "All is well."},
+		{"/overview", job(), exitOK, "All is well."},
+		{"/overview", job(api.Condition{Kind: api.ConditionPaused, Detail: "until noon"}), exitOK, "paused  backup  until noon"},
+		{"/overview", job(api.Condition{Kind: api.ConditionApproval}), exitOK, "1 to approve"},
+		{"/overview", job(failed), exitFailed, "failing  backup  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
+		{"/overview", job(failed), exitFailed, "fixed: yacron2 run backup"},
+		{"/overview", job(api.Condition{Kind: api.ConditionMissed, Detail: "no quorum"}), exitFailed, "missed  backup  no quorum"},
+		{"/overview", job(api.Condition{Kind: api.ConditionStopped}), exitFailed, "1 stopped"},
+		{"/overview", job(api.Condition{Kind: api.ConditionOverdue}), exitFailed, "1 overdue"},
 		{"/config/status", `{"failed_on": ["b"]}`, exitTrouble, "The last reload failed on b"},
 		{"/problems", []api.OpenProblem{{Node: "w1", Cause: "unknown signer", SelfReported: true}}, exitTrouble, "On w1: unknown signer."},
 		{"/problems", []api.OpenProblem{{Node: "w1", Code: api.CodeMemberMissing, Jobs: []string{"dump", "purge"}}}, exitTrouble, "takes over: dump, purge."},
-		{"/jobs", many[:3], exitFailed, "paused   job-2"},
-		{"/jobs", many, exitFailed, "52 more"},
+		{"/overview", api.Overview{Notable: many[:3]}, exitFailed, "paused   job-2"},
+		{"/overview", api.Overview{Notable: many}, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},
 		{"/cluster", byLease(), exitOK, "the store is reachable"},
 		{"/cluster", api.Cluster{Error: "port in use"}, exitTrouble, "not running: port in use"},
 		{"/cluster", cluster(func(c *api.Cluster) { c.Leader = "" }), exitTrouble, "There is no leader"},
 		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].Status = api.PeerUnknown }), exitTrouble, "(unknown)"},
-		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].CertificateExpires = inDays(3) }), exitTrouble, "expires in 3 days"},
-		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(-1)}}}, exitTrouble, "the certificate of the API has expired"},
-		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15)}}}, exitOK, "expires in 15 days"},
+		{"/cluster", cluster(func(c *api.Cluster) {
+			c.Peers[0].CertificateExpires, c.Peers[0].CertificateRenewAt = inDays(3), inDays(-11)
+		}), exitTrouble, "expires in 3 days"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(-1), RenewAt: inDays(-15)}}}, exitTrouble, "the certificate of the API has expired"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15), RenewAt: inDays(1)}}}, exitOK, "expires in 15 days"},
 		{"/node", api.Node{Disk: &api.Disk{Free: 1 << 20, Full: true}}, exitTrouble, "nearly full"},
 		{"/node", api.Node{Disk: &api.Disk{Error: "read-only file system"}}, exitTrouble, "read-only file system"},
 		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(7), RenewAt: inDays(4)}}}, exitOK, "expires in 7 days"},
@@ -82,7 +74,7 @@ func TestStatus(t *testing.T) {
 		{"/node", api.Node{TooManyHostJobs: true}, exitTrouble, "more than 100,000 jobs"},
 		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
 	} {
-		answers := map[string]any{"/cluster": threeNodes(), "/jobs": job(api.Job{}), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}}
+		answers := map[string]any{"/cluster": threeNodes(), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}}
 		maps.Copy(answers, map[string]any{c.path: c.answer})
 		env := map[string]string{envAddress: serve(t, answers)}
 		run(t, env, "status").expect(t, c.code, []string{c.want}, nil)
@@ -96,6 +88,13 @@ func TestStatus(t *testing.T) {
 	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})
 }
 
+func TestStatusFailsIfItCannotReadSomething(t *testing.T) {
+	for _, path := range []string{"/overview", "/node", "/problems", "/silences", "/planned", "/removed-runs"} {
+		answers := map[string]any{"/cluster": threeNodes(), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}, path: "<html>"}
+		run(t, nil, "status", "-address", serve(t, answers)).expect(t, exitTrouble, nil, []string{path})
+	}
+}
+
 func TestStatusAdvisesFoldingInALargeCluster(t *testing.T) {
 	t.Parallel()
 	for members, wantsAdvice := range map[int]bool{10: false, 11: true} {
@@ -104,7 +103,7 @@ func TestStatusAdvisesFoldingInALargeCluster(t *testing.T) {
 			large.Peers = append(large.Peers, large.Peers[0])
 		}
 		answers := map[string]any{
-			"/cluster": large, "/node": api.Node{Unfolded: true}, "/jobs": []api.Job{},
+			"/cluster": large, "/node": api.Node{Unfolded: true},
 			"/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{},
 		}
 		r := run(t, map[string]string{envAddress: serve(t, answers)}, "status")
@@ -139,7 +138,7 @@ func TestStatusShowsACrontabThatIsNotUsed(t *testing.T) {
 func TestStatusListsAPauseOfTheConnectedNodeTwice(t *testing.T) {
 	pausedOnANode := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionNodePause}}}
 	var s overall
-	s.addJobs(overviewOf([]api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}), noon)
+	s.addJobs(api.Overview{Notable: []api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}}, noon)
 	got := s.forJSON()
 	require.Len(t, got.Paused, 1, "paused jobs")
 	assert.Equal(t, "here", got.Paused[0].Job, "paused job")
@@ -176,7 +175,7 @@ func TestStatusNotesAnExpiringReusableToken(t *testing.T) {
 	cluster.Roster = []api.RosterMember{{Name: cluster.NodeName}}
 	inDays := func(days int) api.Instant { return api.At(noon.AddDate(0, 0, days)) }
 	env := map[string]string{envAddress: serve(t, map[string]any{
-		"/cluster": cluster, "/jobs": []api.Job{}, "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{},
+		"/cluster": cluster, "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{},
 		"/cluster/invitations": []api.Invitation{
 			{Name: "web*", Expires: inDays(6), Confined: true, Reusable: true, Max: 5},
 			{Name: "db*", Expires: inDays(8), Confined: true, Reusable: true, Max: 5},

@@ -3,14 +3,12 @@ package command
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/pki"
 )
 
 // addTroubles asks for what is wrong with the cluster, the connected agent and the other nodes.
@@ -19,12 +17,10 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 	problems, problemsErr := client.Problems(ctx, api.KindTrouble)
 	ready, readyErr := client.Ready(ctx)
 	loaded, loadedErr := client.AllNodes().ConfigStatus(ctx)
-	if err := cmp.Or(unlessTooOld(nodeErr), unlessTooOld(problemsErr), readyErr, loadedErr); err != nil {
+	if err := cmp.Or(nodeErr, problemsErr, readyErr, loadedErr); err != nil {
 		return err
 	}
-	if nodeErr == nil {
-		s.Node = &node
-	}
+	s.Node = &node
 
 	problems = s.noteWarnings(s.noteTokens(ctx, client, problems, now))
 	s.addClusterTroubles(stuckNodes(problems))
@@ -68,14 +64,6 @@ func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenPro
 		}
 	}
 	return others
-}
-
-// unlessTooOld ignores the error with which an older agent answers an unknown route.
-func unlessTooOld(err error) error {
-	if api.StatusOf(err) == http.StatusNotFound {
-		return nil
-	}
-	return err
 }
 
 func (s *overall) isSilenced(host string) bool {
@@ -127,9 +115,8 @@ func certificateHost(cert api.Certificate, connected string) string {
 
 func (s *overall) addExpiries(connected string, now time.Time) {
 	for _, cert := range s.certificates() {
-		renewAt := cmp.Or(cert.RenewAt.Time, cert.Expires.Add(-pki.RenewBefore))
 		amongClusterTroubles := cert.Use == "cluster" && len(s.Cluster.Troubles) > 0
-		if now.After(renewAt) && !amongClusterTroubles {
+		if now.After(cert.RenewAt.Time) && !amongClusterTroubles {
 			s.trouble(certificateHost(cert, connected), "A certificate needs to be renewed: "+expiryText(cert, now)+".")
 		}
 	}
@@ -146,7 +133,7 @@ func stuckNodes(problems []api.OpenProblem) (nodes []string) {
 }
 
 // hostTroubleText describes a problem. It returns "" for problems that status derives from the connected node's other
-// responses, which older agents also provide.
+// responses.
 func hostTroubleText(p api.OpenProblem, connected string) string {
 	switch {
 	case p.Code == api.CodeMemberMissing && len(p.Jobs) > 0:

@@ -54,9 +54,6 @@ var commandGuesses = map[string][]string{
 	"unpause":        {"resume"},
 }
 
-// shortForms are the commands that the group "job" also has.
-var shortForms = []string{"run", "cancel", "pause", "resume"}
-
 // optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
 var optionGuesses = map[string][]string{
 	"c":        {"config-dir"},
@@ -88,7 +85,7 @@ func suggestCommand(all []*command, group, word string) string {
 	for _, name := range meant {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
 			inGroup = append(inGroup, rest)
-		} else if group == "job" && slices.Contains(shortForms, name) {
+		} else if group == "job" && slices.Contains(jobAliases, name) {
 			inGroup = append(inGroup, name)
 		}
 	}
@@ -106,7 +103,7 @@ func likelyCommands(all []*command, prefix, word string) []string {
 	for _, c := range all {
 		last := c.name[strings.LastIndex(c.name, " ")+1:]
 		byLastWord[last] = append(byLastWord[last], c.name)
-		if c.name == prefix+last {
+		if c.name == prefix+last || prefix == "job " && slices.Contains(jobAliases, c.name) {
 			siblings = append(siblings, last)
 		}
 	}

@@ -6,20 +6,16 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // This file describes parameters and the values of runs.
 
-// startValues returns the values of a run, which may be nil. An agent before 0.9 supplies only the names that were set.
+// startValues returns the values of a run, which may be nil.
 func startValues(r *api.Run) api.Values {
-	switch {
-	case r == nil:
+	if r == nil || r.Values == nil {
 		return api.Values{}
-	case r.Values != nil:
-		return *r.Values
 	}
-	return api.Values{Unknown: (&history.Run{Notes: r.Notes}).RecordedValues().Unknown}
+	return *r.Values
 }
 
 // parameterText describes a parameter of a job.
@@ -41,42 +37,27 @@ type shownValue struct{ name, text, source string }
 
 const setButNotRecorded = "set, but not recorded"
 
-// valuesOf lists the values that a run was started with, and then those that it has written. It includes the parameters
-// that are required or have a source, even if they lack a value. r may be nil.
-func valuesOf(r *api.Run, parameters []api.Parameter) (list []shownValue) {
-	var values api.Values
-	if r != nil && r.Values != nil {
-		values = *r.Values
-	}
-	add := func(texts map[string]string, source func(name string) string) {
+// valuesOf lists the values that a run was started with, and then those that it has written. r may be nil.
+func valuesOf(r *api.Run) (list []shownValue) {
+	values := startValues(r)
+	add := func(texts map[string]string, source string) {
 		for _, name := range slices.Sorted(maps.Keys(texts)) {
-			list = append(list, shownValue{name, cmp.Or(texts[name], `""`), source(name)})
+			list = append(list, shownValue{name, cmp.Or(texts[name], `""`), source})
 		}
 	}
-	rules := make(map[string]string)
-	for _, p := range parameters {
-		rules[p.Name] = ruleText(p)
-	}
-
-	add(values.Set, func(string) string { return "set" })
+	add(values.Set, "set")
 	for _, name := range values.Unknown {
 		list = append(list, shownValue{name: name, source: setButNotRecorded})
 	}
-	add(values.Received, func(name string) string { return cmp.Or(rules[name], "received") })
-	for _, p := range parameters {
-		isListed := slices.ContainsFunc(list, func(v shownValue) bool { return v.name == p.Name })
-		if !isListed && rules[p.Name] != "" {
-			list = append(list, shownValue{name: p.Name, source: rules[p.Name]})
-		}
-	}
-	add(values.Output, func(string) string { return "written" })
+	add(values.Received, "received")
+	add(values.Output, "written")
 	return list
 }
 
 // stepValuesOf is like valuesOf for a job in a round. It includes defaults, and the values that the job will get.
 func stepValuesOf(s *api.Step) (list []shownValue) {
-	if len(s.Values) == 0 { // Agents before 0.10 do not send them.
-		return valuesOf(s.Run, s.Parameters)
+	if len(s.Values) == 0 { // The job has no parameters now, but its run may have had some.
+		return valuesOf(s.Run)
 	}
 	parameters := make(map[string]api.Parameter)
 	for _, p := range s.Parameters {
@@ -94,7 +75,7 @@ func stepValuesOf(s *api.Step) (list []shownValue) {
 		list = append(list, shown)
 	}
 	written := &api.Run{Values: &api.Values{Output: recorded.Output}}
-	return append(list, valuesOf(written, nil)...)
+	return append(list, valuesOf(written)...)
 }
 
 // stepValueText formats a value, and marks a default. source is the job from which the parameter is read.
@@ -125,7 +106,7 @@ func stepValueRows(steps []api.Step) (rows [][]string) {
 
 // valueRows returns a row of pairs for each value of a run, with the label in the first.
 func valueRows(label string, r *api.Run) (rows [][2]string) {
-	for _, v := range valuesOf(r, nil) {
+	for _, v := range valuesOf(r) {
 		rows = append(rows, [2]string{label, v.name + prefixed("=", v.text) + " (" + v.source + ")"})
 		label = ""
 	}

@@ -116,9 +116,8 @@ func TestChainRetryDividesItsValues(t *testing.T) {
 	assert.Equal(t, []string{"2", "3"}, w.words("b"), "values of b")
 }
 
-// An agent before 0.9 would use the default.
-func TestChainRetryOnAnOlderAgentAsksForTheValues(t *testing.T) {
-	failed := &api.Run{Outcome: api.OutcomeFailure, Notes: []string{"started with CUSTOMER=4711"}}
+func TestChainRetryAsksForUnknownValues(t *testing.T) {
+	failed := &api.Run{Outcome: api.OutcomeFailure, Values: &api.Values{Unknown: []string{"CUSTOMER"}}}
 	env := map[string]string{envAddress: serve(t, map[string]any{
 		"/jobs/a":       api.Job{Name: "a", Parameters: []api.Parameter{{Name: "CUSTOMER", Default: "all"}}},
 		"/jobs/a/chain": api.Chain{Firing: api.At(noon), Steps: []api.Step{{Name: "a", State: api.StepFailed, Run: failed}}},
@@ -170,13 +169,9 @@ check   URL        from deploy  (not known yet)
 `}, nil)
 }
 
-func TestRoundOfAnOlderAgentShowsOnlyRecordedValues(t *testing.T) {
-	step := api.Step{
-		Name: "deploy", Parameters: []api.Parameter{{Name: "DIR", From: "build", Default: "all"}, {Name: "VERSION", From: "build"}},
-		Run: &api.Run{Values: &api.Values{Received: map[string]string{"VERSION": "1.4"}}},
-	}
-	want := [][]string{{"deploy", "VERSION", "from build", "1.4"}, {"deploy", "DIR", "from build", ""}}
-	assert.Equal(t, want, stepValueRows([]api.Step{step}))
+func TestRoundShowsTheValuesOfRemovedParameters(t *testing.T) {
+	step := api.Step{Name: "deploy", Run: &api.Run{Values: &api.Values{Received: map[string]string{"VERSION": "1.4"}}}}
+	assert.Equal(t, [][]string{{"deploy", "VERSION", "received", "1.4"}}, stepValueRows([]api.Step{step}))
 }
 
 func TestRoundShowsItsValuesAsText(t *testing.T) {

@@ -20,8 +20,7 @@ due now. It then lists the latest runs and missed firings of all nodes, and the
 firings that were skipped.
 
 Only the job's owner knows why a firing is pending, so run this on that node too.
--format=json covers other nodes only with -cluster. For an old firing, -at finds
-the records from the 24 hours after it.
+For an old firing, -at finds the records from the 24 hours after it.
 
 Exit codes: 0 success, 1 unknown job, a date with several firings, or the request
 failed, 2 invalid usage.`)
@@ -34,16 +33,13 @@ failed, 2 invalid usage.`)
 		if err != nil {
 			return err
 		}
-		node := c.selectedNode(ctx)
-		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, firing) })
-		if err == nil && why.OnNode != node {
-			err = c.narrowWhy(ctx, &why, node, firing)
-		}
-		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, node, len(why.Runs)+len(why.Missed)))
+		c.noteIgnoredNode(ctx)
+		why, err := c.scopedClient().Why(ctx, c.job, firing)
+		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, why.OnNode, len(why.Runs)+len(why.Missed)))
 		return c.show(&why, err, func() {
 			c.newPollNamer().renameWhy(ctx, &why)
 			facts := factsOf(&why, c.Now())
-			printAnswer(c.Env, &why, facts, firing, laterPeriods(ctx, c.client))
+			printAnswer(c.Env, &why, facts, firing, c.laterPeriods(ctx))
 			if *verbose {
 				printDecisions(c.Env, &why)
 			} else {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -43,16 +44,8 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 		{api.WhyNow{Action: "skip", Code: "not-leader", Reason: "yacron-b leads"}, false},
 		{api.WhyNow{Action: "run", Code: "leader", Reason: "this node leads"}, false},
 	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set(api.HeaderScope, api.ScopeCluster)
-			data, err := api.Marshal(api.Why{Name: "backup", Node: "yacron-a", Now: &test.now})
-			if err != nil {
-				t.Error(err)
-			}
-			_, _ = w.Write(data)
-		}))
-		t.Cleanup(server.Close)
-		r := run(t, nil, "why", "-address", server.URL, "backup")
+		address := serve(t, map[string]any{"/jobs/backup/why": api.Why{Name: "backup", Node: "yacron-a", Now: &test.now}})
+		r := run(t, nil, "why", "-address", address, "backup")
 		r.expect(t, exitOK, []string{test.now.Reason}, nil)
 		if next := strings.Contains(r.out, "Ask next    yacron2 members"); next != test.next {
 			t.Errorf("%s, %s: members is named: %v", test.now.Action, test.now.Code, next)
@@ -62,14 +55,13 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 
 func TestWhy(t *testing.T) {
 	var asked string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/planned" {
-			http.NotFound(w, r)
+			_, _ = io.WriteString(w, "[]")
 			return
 		}
 		asked = r.URL.RequestURI()
 		answer := someReasons()
-		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
 		if r.URL.Query().Has("at") {
 			answer = api.Why{Name: "backup", Node: "yacron-a"}
 		}

@@ -8,11 +8,18 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // define adds a healthy job to the list, so that the job does not count as removed.
 func (w *problemWorld) define(job string) {
-	w.list.AddJob(health.VerdictOfEntry(&api.Job{Name: job, Enabled: true, LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, false).Checks())
+	timeline := health.Timeline{Entry: &api.Job{Name: job, Enabled: true}, Status: &scheduler.JobStatus{Job: &jobspec.Job{Name: job}}}
+	var policy health.Policy
+	policy.Definition.Schedule, _ = schedule.Parse("@yearly", schedule.DayMatchAnd) // a valid constant
+	policy.Definition.Location = time.UTC
+	w.list.AddJob(health.Evaluate(policy, timeline, time.Time{}).Checks())
 }
 
 func TestNodesTakeTurnsWhenTheSenderCannotDeliver(t *testing.T) {

@@ -47,7 +47,7 @@ func (s subject) runOnce(options ...string) string {
 	if host := s.startHost(); host != "" {
 		options = append(options, "-node", host)
 	}
-	return commandLine("job run", s.Name, options...)
+	return commandLine("run", s.Name, options...)
 }
 
 // startHost returns a host for a manual start, or "" if every node accepts one.
@@ -69,7 +69,7 @@ func (s subject) cancelOn(node string) string {
 	if host := s.cancelHost(node); host != "" && !s.forwardsTo(host) {
 		node = host
 	}
-	return commandLine("job cancel", s.Name, "-node", cmp.Or(node, "all"))
+	return commandLine("cancel", s.Name, "-node", cmp.Or(node, "all"))
 }
 
 func (s subject) cancelHost(node string) string {
@@ -91,7 +91,7 @@ func (s subject) startOn(node string) string {
 func (s subject) runOn(node string, options ...string) string {
 	needsNode := s.PerHost && !s.Alone && node != ""
 	if needsNode {
-		return commandLine("job run", s.Name, append(options, "-node", node)...)
+		return commandLine("run", s.Name, append(options, "-node", node)...)
 	}
 	return s.runOnce(options...)
 }
@@ -105,7 +105,7 @@ func suggests(c *api.Condition, subcommands ...string) bool {
 	return slices.ContainsFunc(subcommands, func(name string) bool { return strings.HasPrefix(c.Command, "yacron2 "+name+" ") })
 }
 
-func startsJob(c *api.Condition) bool { return suggests(c, "job run", "chain run", "chain retry") }
+func startsJob(c *api.Condition) bool { return suggests(c, "run", "chain run", "chain retry") }
 
 // targetOf returns the host on which the command of a condition acts, or "" if there is no particular one. forwarded
 // reports whether other nodes pass the command on to that host.
@@ -115,18 +115,19 @@ func (s subject) targetOf(c *api.Condition) (host string, forwarded bool) {
 		return "", false
 	case s.Host != "":
 		host = s.Host
-	case suggests(c, "job cancel"):
+	case suggests(c, "cancel"):
 		host = s.cancelHost(c.Node)
 	case s.onSeveralHosts() || c.Command == reload:
 		host = c.Node
 	case startsJob(c):
 		host = s.startHost()
-		if host == "" && !suggests(c, "job run") && len(s.Runners) > 0 { // the owner starts the jobs of a chain
+		startsOnOwner := !s.Lease && !s.PerHost || !suggests(c, "run")
+		if host == "" && startsOnOwner && len(s.Runners) > 0 {
 			host = s.Runners[0]
 		}
 		return host, s.forwardsTo(host)
 	}
-	return host, suggests(c, "job") && s.forwardsTo(host)
+	return host, suggests(c, "job", "run", "cancel", "resume") && s.forwardsTo(host)
 }
 
 // onHost adds to the advice of a condition what its command has to wait for, and where to type the command if this

@@ -57,7 +57,7 @@ func endedOn(node, outcome string) []api.Run {
 }
 
 func TestJudge(t *testing.T) {
-	const atNoon = "yacron2 job run j -at 2026-03-01T12:00:00Z"
+	const atNoon = "yacron2 run j -at 2026-03-01T12:00:00Z"
 	a := []string{"a"}
 	both := []string{"a", "b"}
 	failed := endedOn("a", api.OutcomeFailure)
@@ -71,6 +71,8 @@ func TestJudge(t *testing.T) {
 	}{
 		"healthy":                    {api.Job{}, Facts{Runners: a}, "a"},
 		"cancelled":                  {api.Job{}, Facts{Runners: a, Latest: endedOn("a", api.OutcomeCancelled)}, "a"},
+		"cancelled in a round":       {api.Job{}, Facts{Chained: true, Latest: endedOn("a", api.OutcomeCancelled)}, " | failing | yacron2 chain retry j -at 2026-03-01T12:00:00Z"},
+		"cancelled retry":            {api.Job{}, Facts{Runners: a, Latest: []api.Run{{Outcome: api.OutcomeCancelled, Attempt: 2}}}, "a | failing | yacron2 run j"},
 		"disabled":                   {api.Job{}, Facts{SwitchedOff: true, Unmatched: true, Latest: failed}, ""},
 		"failed":                     {api.Job{}, Facts{Runners: a, Latest: failed}, "a | failing | " + atNoon + " -again"},
 		"unknown outcome":            {api.Job{}, Facts{Runners: a, Latest: endedOn("a", "other")}, "a | failing | " + atNoon + " -again"},
@@ -89,14 +91,14 @@ func TestJudge(t *testing.T) {
 		"a spare host is down":       {api.Job{}, Facts{Runners: a, Places: []Place{{Name: "a"}, {Name: "b", Down: true}}}, "a"},
 		"a spare host is not ready":  {api.Job{}, Facts{Runners: a, Places: bSays(JobReport{Lacks: "an account"})}, "a"},
 		"one host is not ready":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{Lacks: "an account"})}, "a | stopped | yacron2 reload"},
-		"hangs":                      {api.Job{Overdue: []string{"maxRuntime"}}, Facts{Runners: a}, "a | overdue | yacron2 job cancel j -node all"},
+		"hangs":                      {api.Job{Overdue: []string{"maxRuntime"}}, Facts{Runners: a}, "a | overdue | yacron2 cancel j -node all"},
 		"unreadable state":           {api.Job{}, Facts{Runners: a, StateError: "too large"}, " | stopped | yacron2 reload"},
 		"on a removed node":          {api.Job{}, Facts{CutOff: "removed"}, " | stopped | yacron2 members"},
 		"outvoted":                   {api.Job{}, Facts{Runners: a, Outvoted: "by b"}, " | stopped | yacron2 reload"},
-		"paused on its owner":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: a}, " | paused | yacron2 job resume -cluster j"},
-		"paused on a follower":       {api.Job{PausedOn: []api.Pause{{Node: "c"}}}, Facts{Runners: a}, "a | node-pause | yacron2 job resume -cluster j"},
-		"paused on one of its nodes": {api.Job{PausedOn: pausedOnA}, Facts{Runners: both}, "b | node-pause | yacron2 job resume -cluster j"},
-		"paused by a pattern":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: both, Pause: &api.Pause{Match: "*"}}, " | paused | yacron2 job resume -match '*'"},
+		"paused on its owner":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: a}, " | paused | yacron2 resume j"},
+		"paused on a follower":       {api.Job{PausedOn: []api.Pause{{Node: "c"}}}, Facts{Runners: a}, "a | node-pause | yacron2 resume j"},
+		"paused on one of its nodes": {api.Job{PausedOn: pausedOnA}, Facts{Runners: both}, "b | node-pause | yacron2 resume j"},
+		"paused by a pattern":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: both, Pause: &api.Pause{Match: "*"}}, " | paused | yacron2 resume -match '*'"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			health := judge(c.job, c.facts).Health()
@@ -112,7 +114,7 @@ func TestJudge(t *testing.T) {
 }
 
 func TestNamesStayArguments(t *testing.T) {
-	assert.Equal(t, "yacron2 job run -node c -- '-a; b'", commandLine("job run", "-a; b", "-node", "c"), "command line")
+	assert.Equal(t, "yacron2 run -node c -- '-a; b'", commandLine("run", "-a; b", "-node", "c"), "command line")
 }
 
 func TestDisputeAmong(t *testing.T) {

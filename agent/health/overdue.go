@@ -90,7 +90,7 @@ func (s subject) noSuccess(node string, o *Outstanding, detail string) condition
 		f.Node = s.RunningOn[running].Node
 		f.RunID = s.RunningOn[running].ID
 		f.Advice = s.hangAdvice()
-		f.Command = commandLine("job cancel", s.Name, "-node", f.Node)
+		f.Command = commandLine("cancel", s.Name, "-node", f.Node)
 	case s.Host != "":
 		f.Advice = "For the cause"
 		f.Command = commandLine("why", s.Name, "-node", s.Host)

@@ -81,18 +81,15 @@ func PauseText(p *api.Pause) string {
 // ResumeJob is Resume for a job that may belong to one host.
 func ResumeJob(job *api.Job, p *api.Pause) string {
 	if job.Host != "" && !p.Everywhere {
-		return commandLine("job resume", job.Name, "-node", job.Host)
+		return commandLine("resume", job.Name, "-node", job.Host)
 	}
 	return Resume(job.Name, p)
 }
 
 // Resume returns the command that ends a pause of a job.
 func Resume(job string, p *api.Pause) string {
-	switch {
-	case p.Match != "":
-		return "yacron2 job resume -match " + shell.Join(p.Match)
-	case p.Everywhere || p.Node != "":
-		return commandLine("job resume -cluster", job)
+	if p.Match != "" {
+		return "yacron2 resume -match " + shell.Join(p.Match)
 	}
-	return commandLine("job resume", job)
+	return commandLine("resume", job)
 }

@@ -10,6 +10,7 @@ type Placement struct {
 	Self     string // the evaluating node
 	Alone    bool   // no cluster is configured
 	Pods     bool   // each rollout gives the nodes new names
+	Lease    bool   // "yacron2 run" cannot ask the owner, and starts a job on the connected node
 	NoQuorum bool
 	// PresumesContact is set while this node may not have noticed yet that other nodes are silent.
 	PresumesContact bool

@@ -13,7 +13,7 @@ import (
 // Advice to run a job again names the firing of the problem. A plain start would give the job today's date, so the work of
 // that firing would stay undone.
 
-// maxRange is how many firings "job run -from" accepts.
+// maxRange is how many firings "run -from" accepts.
 const maxRange = 999
 
 // adviseRerun sets the command of a condition. For a step, "chain retry" repeats the round.

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// "job run STEP" runs one job outside of its round, so the steps after it do not follow. A round that has stopped at that
+// "run STEP" runs one job outside of its round, so the steps after it do not follow. A round that has stopped at that
 // job therefore stays a problem until those steps have succeeded too.
 
 // ChainJob is a job in the chain of the evaluated job.

@@ -17,6 +17,8 @@ import (
 
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 // scope is the permission level of a token.
@@ -106,6 +108,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		response{ResponseWriter: w}.fail(r, err)
 		return
+	}
+	if t != nil || !g.closed() { // An open path, such as /health, must not tell strangers the version.
+		w.Header().Set(api.HeaderVersion, version.Version)
 	}
 	r = r.WithContext(context.WithValue(r.Context(), guardContext{}, g.streams))
 	s.api.ServeHTTP(w, withToken(r, t))

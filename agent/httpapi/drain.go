@@ -51,7 +51,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 	view := h.local.View()
 	switch {
 	case !h.local.Elects():
-		return nil, "", conflict("a node cannot be drained without leader election, because no other node would take over: use yacron2 job pause -all")
+		return nil, "", conflict("a node cannot be drained without leader election, because no other node would take over: use yacron2 pause -all")
 	case view == nil:
 		return nil, "", unavailable("this agent's cluster is not running")
 	}

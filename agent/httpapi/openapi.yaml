@@ -7,6 +7,8 @@ info:
     zero. Durations are numbers of seconds. JSON is plain ASCII: other characters are
     written as \uXXXX.
 
+    The answer to an authorized request has the agent's version in the header Yacron2-Version.
+
     Every GET route answers HEAD too. An unknown path is 404, another method 405 with an
     Allow header. Errors are text, or JSON of the form {"error": "..."} where
     application/json is accepted by name.
@@ -1782,7 +1784,7 @@ components:
       in: query
       description: >
         "cluster": all nodes of the cluster, and not this one alone. The answer then has the
-        header Yacron2-Scope; agents that are too old to know of other nodes ignore the parameter.
+        header Yacron2-Scope.
       schema: {type: string, enum: [cluster]}
     RunsJob: {name: job, in: query, description: "A job name pattern, in which * stands for any text.", schema: {type: string}}
     RunsName: {name: name, in: query, description: "Exactly one job, instead of a pattern.", schema: {type: string}}
@@ -2302,7 +2304,7 @@ components:
         state: {type: string, enum: [started, waiting, failed]}
         run_id: {type: string, description: Of the run in the history; absent if concurrencyPolicy prevented it.}
         reason: {type: string, description: Why it waits or did not start.}
-        code: {type: string, enum: [running, unsettled, excluded], description: "Of some failures: Forbid prevents the start, the cluster did not confirm the request, or the job may not run on that node."}
+        code: {type: string, enum: [running, unsettled, excluded, refused], description: "Of some failures: Forbid prevents the start, the cluster did not confirm the request, the job may not run on that node, or that node accepts no requests from other nodes."}
         node: {type: string, description: Where it runs.}
         firing: {$ref: "#/components/schemas/Instant"}
         together: {type: boolean, description: The jobs in the parameter with are repeated too.}
@@ -2354,7 +2356,7 @@ components:
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         out_of_memory: {type: boolean, description: "The run failed, and the kernel killed one of its processes for lack of memory, usually because of memoryLimit."}
-        error_line: {type: string, description: The line of a failed run's output that explains the failure. Nodes before 0.10 do not record it.}
+        error_line: {type: string, description: The line of a failed run's output that explains the failure.}
         output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}
     RunRecord:
       type: object

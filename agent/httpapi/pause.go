@@ -162,7 +162,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	}
 	unreached, err := h.changeAllNodes(r, p, over)
 	if errors.Is(err, history.ErrTooManyPauses) {
-		return conflict(err.Error() + ": resume some jobs, or replace many pauses with a single pattern and a short note: yacron2 job pause -match")
+		return conflict(err.Error() + ": resume some jobs, or replace many pauses with a single pattern and a short note: yacron2 pause -match")
 	}
 	if !history.InEffect(err) {
 		return jobError(p.Job, err)

@@ -39,7 +39,7 @@ func wantsJSON(r *http.Request) bool {
 func scoped(next handlerFunc) handlerFunc {
 	return func(w response, r *http.Request) error {
 		if text := r.URL.Query().Get("scope"); text == api.ScopeCluster {
-			w.Header().Set(api.HeaderScope, text) // agents of version 0.1 ignore the parameter
+			w.Header().Set(api.HeaderScope, text)
 		} else if text != "" {
 			return badRequest("scope must be cluster, not " + quoteName(text))
 		}

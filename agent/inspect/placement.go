@@ -16,6 +16,7 @@ func (s *snapshot) addPlacement(t *health.Timeline) (follows bool) {
 		Self: s.runs.Node, Alone: s.runs.alone, Pause: entry.Paused,
 		Membership: s.membership(), ForwardsTo: s.forwardsTo,
 		Pods:     s.view != nil && s.view.State().Backend == "kubernetes",
+		Lease:    s.view != nil && s.view.Lease() != nil,
 		NoQuorum: s.view == nil || !s.view.Quorate(),
 	}
 	placement := &t.Placement

@@ -24,7 +24,7 @@ type pauseResult struct {
 // PauseOn pauses a job on one other node, or resumes it there if over is true. refusal is why that node has not done
 // so, and err why it could not be asked. After a *history.NotStoredError, the change is in effect.
 func (c *Client) PauseOn(ctx context.Context, node string, pause history.Pause, over bool) (refusal string, err error) {
-	if err := c.checkAnswers(ctx, node); err != nil {
+	if _, err := c.checkAnswers(ctx, node); err != nil {
 		return "", fmt.Errorf("%w; the change will not take effect", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, runTimeout+time.Second)

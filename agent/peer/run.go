@@ -38,7 +38,8 @@ type RunRequest struct {
 // Run asks another node to start or cancel a job. If that node refuses because the firing has run, the error is that
 // of the scheduler, as for a start on this node.
 func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start, error) {
-	if err := c.checkAnswers(ctx, node); err != nil {
+	refusesStarts, err := c.checkAnswers(ctx, node)
+	if err != nil {
 		return api.Start{}, err
 	}
 	out, err := c.ask(ctx, node, request{Run: &q})
@@ -48,17 +49,20 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 	if out.Start == nil {
 		return api.Start{}, emptyReply(node)
 	}
+	if refusesStarts && out.Start.State == api.StartFailed {
+		out.Start.Code = api.StartRefused
+	}
 	return *out.Start, decodeFailure(*out.Start)
 }
 
 // checkAnswers sends a request that changes nothing. A stalled node reads its requests when it recovers, so a start that
 // was sent to it would run after the user has seen an error and tried again.
-func (c *Client) checkAnswers(ctx context.Context, node string) error {
-	_, err := c.ask(ctx, node, request{Starts: true})
+func (c *Client) checkAnswers(ctx context.Context, node string) (refusesStarts bool, err error) {
+	out, err := c.ask(ctx, node, request{Starts: true})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("node %s does not answer, so the request was not sent", node)
+		return false, fmt.Errorf("node %s does not answer, so the request was not sent", node)
 	}
-	return err
+	return out.NoStarts, err
 }
 
 // RefusesStarts asks whether another node has web.remoteStart off.

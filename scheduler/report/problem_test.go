@@ -19,13 +19,13 @@ func problemOf(job string, over bool) *Report {
 		Hook: OnProblem, Job: job, Node: "a", RanOn: "web1", Success: over, FailReason: "exited with code 3",
 		Stderr:  Output{Captured: true, Text: "disk full\n{{ node }}"},
 		Alarm:   &Alarm{Check: "failing\t" + job, Problem: "1", Resolved: over},
-		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 job run " + job, Tracker: new(tracker)},
+		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 run " + job, Tracker: new(tracker)},
 	}
 }
 
 func TestTextOfAProblem(t *testing.T) {
 	subject, body, err := problemOf("x", false).variables().message(nil, nil)
-	want := "Cause: exited with code 3\nJobs affected: load\n| disk full\n| {{ node }}\nyacron2 job run x\nReported by node a.\n"
+	want := "Cause: exited with code 3\nJobs affected: load\n| disk full\n| {{ node }}\nyacron2 run x\nReported by node a.\n"
 	require.NoError(t, err)
 	assert.Equal(t, "Job x failed on web1", subject, "subject")
 	assert.Equal(t, want, body, "body")

@@ -27,11 +27,12 @@ type adviceCase struct {
 }
 
 var adviceCases = []adviceCase{
-	{"failure", "single confined lease", "failure", failingJob(object{}), "job run j"},
-	{"failure-everynode", "worker lease", "failure", failingJob(object{"clusterPolicy": everyNode}), "job run j"},
-	{"failure-local", "confined lease", "failure", failingJob(object{"clusterPolicy": localPolicy}), "job run j"},
+	{"failure", "single confined lease", "failure", failingJob(object{}), "yacron2 run j"},
+	{"failure-everynode", "worker lease", "failure", failingJob(object{"clusterPolicy": everyNode}), "yacron2 run j"},
+	{"failure-local", "confined lease", "failure", failingJob(object{"clusterPolicy": localPolicy}), "yacron2 run j"},
 	{"failure-step", "single worker lease", "failure", failingJob(object{"after": []string{"first"}}), "chain retry j"},
-	{"no-remote-start", "voter confined", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 job run j"},
+	{"no-remote-start", "voter confined", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 run j"},
+	{"no-remote-start-owner", "voter", "failure", withoutRemoteStart(failingJob(object{"nodes": []string{}})), "on a: yacron2 run j"},
 	{"no-remote-start-step", "worker lease", "failure", withoutRemoteStart(failingJob(object{"after": []string{"first"}})), "chain retry j"},
 	{"failure-host-down", "confined", "failure", func(f *fleet) func() {
 		failingJob(object{"clusterPolicy": localPolicy})(f)
@@ -51,12 +52,12 @@ var adviceCases = []adviceCase{
 		f.setOnlyJob(object{"schedule": notDue, "command": "0", "nodes": []string{"misspelled"}})
 		return nil
 	}, "members"},
-	{"max-runtime", "single confined lease", api.CodeSLA, hangingJob(object{"sla": object{"maxRuntimeSeconds": 10}}), "job cancel j"},
-	{"no-success", "single worker lease", api.CodeNoSuccess, hangingJob(object{}), "job cancel j"},
+	{"max-runtime", "single confined lease", api.CodeSLA, hangingJob(object{"sla": object{"maxRuntimeSeconds": 10}}), "yacron2 cancel j"},
+	{"no-success", "single worker lease", api.CodeNoSuccess, hangingJob(object{}), "yacron2 cancel j"},
 	{"since-success", "single lease", api.CodeSLA, func(f *fleet) func() {
 		f.defineOnVictim(object{"schedule": notDue, "sla": object{"maxTimeSinceSuccessSeconds": 10}})
 		return nil
-	}, "job run j"},
+	}, "yacron2 run j"},
 	{"reload-failed", "single confined", "reload-failed", func(f *fleet) func() {
 		f.breakJobFile()
 		return func() { f.writeJobs(f.victim) }
@@ -89,7 +90,7 @@ func (f *fleet) defineOnVictim(keys object) {
 	job := object{"name": "j", "schedule": "3 * * * *", "command": "0"}
 	maps.Copy(job, keys)
 	isLocal := job["clusterPolicy"] == localPolicy
-	if f.spare != nil && !isLocal {
+	if f.spare != nil && !isLocal && job["nodes"] == nil {
 		job["nodes"] = []string{ownTag}
 	}
 	jobs := []object{{"name": "first", "schedule": job["schedule"], "command": "0"}, job}

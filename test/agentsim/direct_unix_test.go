@@ -85,7 +85,6 @@ func TestCancelAsksWhichOfSeveralNodes(t *testing.T) {
 		assert.False(f.t, f.wasCancelled(lastsAnHour), "no run should be cancelled")
 		term.expect(f.spare, "cancel j -node "+f.spare.name, 0)
 		sleep(5 * time.Second)
-		term.expect(f.spare, "job cancel j", 1, "yacron2 cancel j")
 
 		for _, n := range f.hosts {
 			n.write("jobs.yaml", object{"jobs": []object{{"name": "other", "schedule": notDue, "command": "0"}}})
@@ -96,21 +95,32 @@ func TestCancelAsksWhichOfSeveralNodes(t *testing.T) {
 	})
 }
 
-func TestLongCommandsNameTheShortOnes(t *testing.T) {
+func TestCommandsAfterJobAreTheSame(t *testing.T) {
+	withTerminal(t, "voter", func(f *fleet, term *terminal) {
+		f.setOnlyJob(object{"schedule": notDue, "command": lastsAnHour, "nodes": []string{ownTag}})
+		sleep(time.Minute)
+		term.expect(f.spare, "job run j", 0, "Started j on "+f.victim.name)
+		sleep(5 * time.Second)
+		term.expect(f.spare, "job cancel j", 0, "Cancelled j on "+f.victim.name)
+		term.expect(f.spare, "job pause j", 0, "Paused j on all nodes")
+		term.expect(f.victim, "why j", 0, "does not run (paused)")
+		term.expect(f.spare, "job resume j", 0, "Resumed j on all nodes")
+	})
+}
+
+func TestCommandsFailOnANodeThatMayNotRunTheJob(t *testing.T) {
 	withTerminal(t, "voter", func(f *fleet, term *terminal) {
 		f.setOnlyJob(object{"schedule": notDue, "command": "0", "nodes": []string{ownTag}})
 		sleep(time.Minute)
-		term.expect(f.spare, "job run j", 1, "yacron2 run j starts")
-		term.expect(f.spare, "job pause j", 1, "may not run j", "yacron2 pause j pauses")
-		sleep(5 * time.Second)
-		term.expect(f.victim, "job resume j", 1, "yacron2 resume j ends")
+		term.expect(f.spare, "run j -node "+f.spare.name, 1, "yacron2 run j starts")
+		term.expect(f.spare, "pause j -node "+f.spare.name, 1, "may not run j", "yacron2 pause j pauses")
 	})
 }
 
 func TestResumeNamesThePauseOfAnUnreachableNode(t *testing.T) {
 	withTerminal(t, "voter", func(f *fleet, term *terminal) {
 		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
-		term.expect(f.victim, "job pause j", 0)
+		term.expect(f.victim, "pause j -node "+f.victim.name, 0)
 		sleep(time.Minute)
 		defer f.cutOff()()
 		sleep(time.Minute)

@@ -38,7 +38,7 @@ func (f *fleet) renameAndBackfill(term *terminal) {
 	f.loadOnAll(object{"jobs": []object{before}})
 	first := nextMinute()
 	minute := func(n int) time.Time { return first.Add(time.Duration(n) * time.Minute) }
-	backfill := "yacron2 job run web-warm -node owner -from " + first.UTC().Format(time.RFC3339) + " -to "
+	backfill := "yacron2 run web-warm -node owner -from " + first.UTC().Format(time.RFC3339) + " -to "
 	if f.leases {
 		desk = f.spare
 	}

@@ -254,7 +254,7 @@ func (s *repairShop) stayDown() {
 }
 
 func (s *repairShop) runByHand(job string) {
-	result := s.term.run(s.victim, "yacron2 job run "+job)
+	result := s.term.run(s.victim, "yacron2 run "+job)
 	require.Zero(s.t, result.code, "exit code of job run: %s", result.output)
 	assert.Contains(s.t, result.output, "does not continue a round", "output of job run")
 }

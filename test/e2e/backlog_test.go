@@ -38,7 +38,7 @@ func TestNewClusterBackfills(t *testing.T) {
 	c := newTicking(t, nil, testcluster.Job{Name: "hourly", Schedule: "0 * * * *", More: "timezone: UTC\n"})
 	startTicking(t, c)
 	at := time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
-	mustSucceed(t, c.Nodes[1], "job", "run", "hourly", "-at", at.Format(time.RFC3339))
+	mustSucceed(t, c.Nodes[1], "run", "hourly", "-node", c.Nodes[1].NodeName, "-at", at.Format(time.RFC3339))
 	awaitRun(t, c, "hourly", at)
 	if started, err := c.Nodes[2].Client.StartFiring(t.Context(), "hourly", at, false); err == nil {
 		t.Errorf("it was started again: %+v", started)

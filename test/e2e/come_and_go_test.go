@@ -103,7 +103,7 @@ func TestTagsMoveAJobAndLeaveWaitsForRuns(t *testing.T) {
 	awaitOnlyOwnJobs(t, c, trusted)
 	awaitRunOn(t, c, "named", web)
 
-	web.MustCommand("job", "run", "slow")
+	web.MustCommand("run", "slow", "-node", web.NodeName)
 	left := make(chan string, 1)
 	go func() {
 		stdout, stderr, _ := web.Command("cluster", "leave")

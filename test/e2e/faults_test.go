@@ -414,7 +414,7 @@ func TestSlotOutlastsALostDisk(t *testing.T) {
 	startTicking(t, c)
 	holder, witness := c.Nodes[0], c.Nodes[1]
 	c.Nodes[2].Stop()
-	mustSucceed(t, holder, "job", "run", "long")
+	mustSucceed(t, holder, "run", "long", "-node", holder.NodeName)
 	awaitRun(t, c, "long", time.Time{})
 	holder.Pause()
 	witness.Kill()

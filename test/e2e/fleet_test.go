@@ -29,8 +29,8 @@ func TestJobFollowsItsTag(t *testing.T) {
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 	testcluster.Eventually(t, "a run on the first node with the tag", c.Journal.RanOn("vacuum", "yacron-b", testcluster.NextSecond()))
-	if out, hint, code := a.Command("job", "run", "vacuum"); code != 1 || !strings.Contains(out+hint, "-node owner") {
-		t.Errorf("job run on another node: exit status %d\n%s%s", code, out, hint)
+	if out, hint, code := a.Command("run", "vacuum", "-node", a.NodeName); code != 1 || !strings.Contains(out+hint, "yacron2 run vacuum starts") {
+		t.Errorf("run on another node: exit status %d\n%s%s", code, out, hint)
 	}
 
 	b.Settings.Tags = nil
@@ -96,7 +96,7 @@ func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
 			c.Start()
 			c.AwaitAgreement("yacron-a")
 			testcluster.Eventually(t, "a first run", c.Journal.RanOn("tick", "yacron-a", testcluster.NextSecond()))
-			if out, hint, code := c.Nodes[2].Command("job", "run", "long"); code != 0 {
+			if out, hint, code := c.Nodes[2].Command("run", "long", "-node", "yacron-c"); code != 0 {
 				t.Fatalf("exit status %d\n%s%s", code, out, hint)
 			}
 			testcluster.Eventually(t, "the long run", func() error { return testcluster.Expect("runs", len(c.Entries().Of("long")), 1) })

@@ -34,7 +34,7 @@ func TestJobsOfSingleHosts(t *testing.T) {
 	mustPrint(t, a, "Started nap on b", "job", "run", "nap")
 	mustPrint(t, a, "Cancelled nap on b", "job", "cancel", "nap")
 	mustPrint(t, c, "Paused backup on b", "job", "pause", "backup", "-node", "b")
-	testcluster.Eventually(t, "the pause", prints(a, "yacron2 job resume backup -node b", "status"))
+	testcluster.Eventually(t, "the pause", prints(a, "yacron2 resume backup -node b", "status"))
 	mustPrint(t, a, "Resumed backup on b", "job", "resume", "backup", "-node", "b")
 
 	c.WriteFile("own.yaml", "jobs: [{name: extra, schedule: manual, command: x}]")

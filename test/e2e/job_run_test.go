@@ -58,8 +58,8 @@ func TestJobRunFollowsOtherNodes(t *testing.T) {
 	mustPrint(t, asked, "still running on yacron-c", "job", "run", "one")
 	mustPrint(t, asked, "can't run on all nodes", "job", "run", "one", "-node", "all")
 	mustPrint(t, asked, "has no parameters", "job", "run", "one", "-set", "A=b")
-	mustPrint(t, asked, "runs of node yacron-b only: -cluster covers all nodes", "job", "history", "one", "-format=json")
-	mustPrint(t, asked, "warning: the other nodes are not paused", "job", "pause", "each")
+	mustPrint(t, asked, `"node": "yacron-c"`, "job", "show", "one", "-format=json")
+	mustPrint(t, asked, "warning: the other nodes are not paused", "pause", "each", "-node", asked.NodeName)
 	mustPrint(t, asked, "Cancelled", "job", "cancel", "one", "-node", "yacron-c")
 	testcluster.Eventually(t, "the warning about chains", prints(asked, "3 of 3 nodes have no dataDir", "members"))
 }

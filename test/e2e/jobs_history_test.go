@@ -166,7 +166,7 @@ func TestPauseOfAJob(t *testing.T) {
 		if text := a.MustGet("/status"); !strings.Contains(text, "tick: scheduled (in 0 second), paused until "+job.Paused.Until.UTC().Format("2006-01-02T15:04:05Z")) {
 			t.Errorf("%s: status\n%s", when, text)
 		}
-		if list, _, _ := a.Command("job", "list"); !strings.Contains(list, "paused until ") {
+		if list, _, _ := a.Command("job", "list"); !strings.Contains(list, "paused on all nodes until ") {
 			t.Errorf("%s: list\n%s", when, list)
 		}
 		if now, err := a.Client.JobSetID(t.Context()); err != nil || now.JobSetID != id.JobSetID {

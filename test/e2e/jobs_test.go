@@ -69,8 +69,8 @@ func awaitLeaderRun(t testing.TB, c *testcluster.Cluster) {
 func awaitStored(t *testing.T, n *testcluster.Node, job string) {
 	t.Helper()
 	for _, verb := range []string{"pause", "resume"} {
-		if out, hint, code := n.Command("job", verb, job); code != 0 {
-			t.Fatalf("job %s: exit status %d\n%s%s", verb, code, out, hint)
+		if out, hint, code := n.Command(verb, job, "-cluster=false"); code != 0 {
+			t.Fatalf("%s: exit status %d\n%s%s", verb, code, out, hint)
 		}
 	}
 }

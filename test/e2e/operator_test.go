@@ -84,7 +84,7 @@ jobs:
 	mustPrint(t, n, "Paused", "job", "pause", "-match", "backup-*")
 	mustPrint(t, n, "Paused", "job", "pause", "daily")
 	mustPrint(t, n, "except 2 jobs still affected by other pauses", "job", "resume", "-all")
-	mustPrint(t, n, "yacron2 job resume -match 'backup-*'", "job", "resume", "-all")
+	mustPrint(t, n, "yacron2 resume -match 'backup-*'", "job", "resume", "-all")
 	mustPrint(t, n, "Resumed the jobs that match", "job", "resume", "-match", "backup-*")
 	mustPrint(t, n, "Resumed daily", "job", "resume", "-cluster", "daily")
 	mustPrint(t, n, "Resumed all jobs", "job", "resume", "-all")

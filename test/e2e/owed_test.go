@@ -83,7 +83,7 @@ func TestWholeClusterDown(t *testing.T) {
 		})
 	}
 
-	fill := []string{"job", "run", "skip", "-from", down.Format(time.RFC3339), "-to", last.Format(time.RFC3339)}
+	fill := []string{"run", "skip", "-node", c.Nodes[1].NodeName, "-from", down.Format(time.RFC3339), "-to", last.Format(time.RFC3339)}
 	if out, hint, code := c.Nodes[1].Command(fill...); code != 0 {
 		t.Errorf("%v: exit status %d\n%s%s", fill, code, out, hint)
 	}

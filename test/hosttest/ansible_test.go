@@ -98,7 +98,7 @@ func TestAnsiblePlaybook(t *testing.T) {
 	survivor.await(healthy)
 	expectNoSecrets(t, output, hosts)
 	survivor.run("grep 'fold: true' /etc/yacron2.d/problems.yaml; yacron2 report test 2>&1 | grep 'onProblem *slack'")
-	survivor.await(`yacron2 job run sitemap -node owner -wait -format=json | grep '"node": "web1"'`)
+	survivor.await(`yacron2 run sitemap -node owner -wait -format=json | grep '"node": "web1"'`)
 
 	if out := c.play("", true); strings.Count(out, "changed=0") != len(inventory) {
 		t.Errorf("the second run has changed something:\n%s", out)

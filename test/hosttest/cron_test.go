@@ -65,6 +65,6 @@ func TestCrontabCommandApplies(t *testing.T) {
 	m.await(`jobs=$(yacron2 job list); [[ $jobs != *alice:* ]]`)
 
 	m.write("/etc/cron.daily/probe", "#!/bin/sh\necho daily ran\n")
-	m.run("chmod +x /etc/cron.daily/probe; yacron2 job run crontab:cron.daily")
+	m.run("chmod +x /etc/cron.daily/probe; yacron2 run crontab:cron.daily")
 	m.await("grep 'daily ran' /var/mail/*")
 }

@@ -40,8 +40,8 @@ jobs:
   - {name: small, schedule: manual, memoryLimit: 32M, command: "dd if=/dev/zero bs=8M count=1 | wc -c"}
   - {name: large, schedule: manual, memoryLimit: 32M, command: "dd if=/dev/zero bs=100M count=1 | wc -c"}
 `)
-	m.run("yacron2 job run -wait small")
-	m.run("! yacron2 job run -wait large")
+	m.run("yacron2 run -wait small")
+	m.run("! yacron2 run -wait large")
 	m.run("yacron2 job history large | grep 'failure .*out of memory'")
 }
 
@@ -59,7 +59,7 @@ jobs:
       until grep -q '^nr_throttled [1-9]' cpu.stat; do :; done
       cat cpu.max
 `)
-	m.run("yacron2 job run -wait spin")
+	m.run("yacron2 run -wait spin")
 	m.expect("yacron2 job logs spin 2>/dev/null", "10000 100000")
 }
 
@@ -79,7 +79,7 @@ jobs:
   - {name: adopted, schedule: manual, memoryLimit: 48M, command: "perl /grow adopted"}
   - {name: background, schedule: manual, memoryLimit: 48M, command: "perl /grow background >/dev/null 2>&1 &"}
 `)
-	m.run("yacron2 job run adopted; yacron2 job run -wait background")
+	m.run("yacron2 run adopted; yacron2 run -wait background")
 	m.await("ls /run/{adopted,background}.ready")
 	m.run("systemctl restart yacron2; touch /run/grow")
 	m.await("! pgrep -x perl")
@@ -95,9 +95,9 @@ jobs: [{name: import, schedule: manual, command: "/usr/bin/timeout 1h /bin/sleep
 `)
 	m.run(`docker run --detach --name agent --network none -e YACRON2_HTTP_ADDR=unix:///tmp/api.sock \
 		-v /container:/config:ro -v /usr:/usr:ro -v /lib:/lib:ro -v /lib64:/lib64:ro test /bin/yacron2 agent -config-dir /config`)
-	m.await("docker exec agent yacron2 job run import")
+	m.await("docker exec agent yacron2 run import")
 	step := m.await("pgrep -fx '/bin/sleep 3600'")
-	m.run("docker exec agent yacron2 job cancel import")
+	m.run("docker exec agent yacron2 cancel import")
 	m.await("! kill -0 " + step)
 	m.run("docker stop agent")
 	m.expect("docker wait agent", "0")
@@ -119,7 +119,7 @@ jobs:
 	m.run("yacron2 job list | grep '^server:.*running'")
 	m.expect("cat /run/servers", server)
 
-	m.run("yacron2 job run import")
+	m.run("yacron2 run import")
 	m.await("test -e /run/begun")
 	m.run("systemctl reboot")
 	m.await(`systemctl status yacron2 | grep 'Status: "stopping: waiting for import"'`)

@@ -12,7 +12,7 @@ defaults: {streamPrefix: ""}
 jobs:
   - {name: forger, schedule: "@yearly", command: "echo '<0>inherited'; echo '<0>captured' >&2; echo PRIORITY=0"}
 `)
-	m.run("systemctl start yacron2; yacron2 job run forger")
+	m.run("systemctl start yacron2; yacron2 run forger")
 	m.await("journalctl --unit yacron2 --priority info..info --output cat | grep '^[0-9].*INFO.*yacron2: version='")
 	m.await("journalctl --unit yacron2 --priority warning..warning --output cat | grep '^[0-9].*WARN.*job=forger'")
 	// No --unit: journald cannot look up the unit of a process that has already exited when its line is read.
@@ -33,7 +33,7 @@ func TestJobOutputDoesNotSuppressTheLog(t *testing.T) {
 	m.run("systemctl daemon-reload; systemctl start yacron2")
 	for _, job := range []string{"captured:seq", "inherited"} {
 		// After --sync, journald has read all output. The log of the second run follows it.
-		m.run("for i in 1 2; do yacron2 job run -wait " + job + " >/dev/null; journalctl --sync; done")
+		m.run("for i in 1 2; do yacron2 run -wait " + job + " >/dev/null; journalctl --sync; done")
 		m.await("[ $(journalctl --unit yacron2 | grep -c 'job succeeded: job=" + job + "') = 2 ]")
 	}
 	m.run("[ $(journalctl --unit yacron2 | wc -l) -lt 5000 ]") // the rate limit has applied

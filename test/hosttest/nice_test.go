@@ -18,12 +18,12 @@ jobs:
 	const service, scope = "/system.slice/yacron2.service", "/system.slice/yacron2-weight-1.scope"
 	runsIn := func(job, unit string) {
 		t.Helper()
-		m.run("rm -f /run/" + job + "; yacron2 job run " + job)
+		m.run("rm -f /run/" + job + "; yacron2 run " + job)
 		m.expect("grep ^0:: /proc/"+m.await("grep . /run/"+job)+"/cgroup | cut -d: -f3 | cut -d/ -f1-3", unit)
 	}
 	cancel := func(job string) {
 		t.Helper()
-		m.run("yacron2 job cancel " + job)
+		m.run("yacron2 cancel " + job)
 		m.await("yacron2 job list | grep ^" + job + " | grep -v running")
 	}
 	m.run("systemctl start yacron2")

@@ -29,7 +29,7 @@ func TestRecipeTimers(t *testing.T) {
 	m.write("/etc/systemd/system/cleanup.timer", "[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n")
 	m.write("/etc/systemd/system/nightly.timer", "[Timer]\nOnActiveSec=0\nAccuracySec=1ms\nUnit=export.service\n")
 	m.run("systemctl daemon-reload; systemctl start yacron2; ! systemctl start untimed")
-	const check = "yacron2 job run -wait timers"
+	const check = "yacron2 run -wait timers"
 
 	_, err = m.try(check)
 	assert.NoError(t, err, "the job should succeed while only a service without a timer has failed")

@@ -58,7 +58,7 @@ func TestUpgradeAndRestartKeepJobs(t *testing.T) {
 	if m.agentPID() == agent {
 		t.Error("the restart has not replaced the agent")
 	}
-	m.run("yacron2 job cancel service")
+	m.run("yacron2 cancel service")
 	lines := strings.Fields(m.run("yacron2 job logs service 2>/dev/null"))
 	for i, line := range lines {
 		if line != fmt.Sprint(i+1) {

@@ -136,7 +136,7 @@ func TestFullLink(t *testing.T) {
 func TestOutputCrossesSlowLink(t *testing.T) {
 	t.Parallel()
 	mustOnlyDelay(t, func(c *netcluster.Cluster) {
-		c.Node(worker).MustCommand("job", "run", "verbose")
+		c.Node(worker).MustCommand("run", "verbose", "-node", worker)
 		var runs api.Runs
 		testcluster.Eventually(t, "the record of the run", func() (err error) {
 			runs, err = c.Node(worker).Client.Runs(t.Context(), "verbose")

@@ -160,8 +160,8 @@ func TestOneList(t *testing.T) {
 	a, b := c.Nodes[0], c.Nodes[1]
 	p := open(t, a, browser.Options{})
 	p.SeeText(headline, "All is well")
-	command(t, b, "job", "run", "there")
-	command(t, b, "job", "run", "busy")
+	command(t, b, "run", "-node", b.NodeName, "there")
+	command(t, b, "run", "-node", b.NodeName, "busy")
 	p.SeeText(row("there"), "Failed at", "no space left on device", "yacron-b")
 	p.SeeText(row("busy"), "Running since", "yacron-b")
 	p.SeeText(headline, "1 job needs attention")

@@ -110,7 +110,7 @@ func TestDayOfACluster(t *testing.T) {
 		lacksQuorum := slices.ContainsFunc(troubles, func(p api.OpenProblem) bool { return p.Code == "no-quorum" })
 		return errors.Join(err, testcluster.Expect("no-quorum is listed", lacksQuorum, false))
 	})
-	command(t, c.Node("web2"), "job", "run", "sync-stock") // nodes pass on only the output that they have in memory
+	command(t, c.Node("web2"), "run", "sync-stock", "-node", "web2") // nodes pass on only the output that they have in memory
 
 	p := open(t, c.Nodes[0], browser.Options{})
 	p.See(browser.TestID("node-select")) // the cluster is known

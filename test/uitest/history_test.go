@@ -108,7 +108,7 @@ func TestWholeOutput(t *testing.T) {
 		testcluster.Job{Name: "talk", Schedule: never, More: "captureStdout: true", Command: "seq 6; echo 'the <b>cause</b>'; seq 8 20000"})
 	c.AwaitAgreement("yacron-a")
 	b := c.Nodes[1]
-	command(t, b, "job", "run", "talk")
+	command(t, b, "run", "-node", b.NodeName, "talk")
 	testcluster.Eventually(t, "the run", lastOutcome(b, "talk", "success"))
 	b.Stop() // so that the output is read from the disk
 	b.Start()

@@ -225,7 +225,7 @@ func TestPauseAndResume(t *testing.T) {
 	p := openAt(t, n, "/#job/pausing", browser.Options{})
 	p.Click(button(jobPage, "pause-button"))
 	form := browser.TestID("maintenance")
-	p.SeeText(form, "yacron2 job pause -for=2h -cluster pausing")
+	p.SeeText(form, "yacron2 pause -for=2h pausing")
 	p.Type(browser.TestID("pause-note"), "the disk is <full>")
 	p.Click(browser.TestID("pause-submit"))
 	paused("pausing", "the disk is <full>")
@@ -244,7 +244,7 @@ func TestPauseAndResume(t *testing.T) {
 	p.Await("nothing is selected", "one('[data-testid=pause-which]')?.value === '' && one('[data-testid=pause-submit]').disabled")
 	p.Type(browser.TestID("pause-which"), "backup-*")
 	p.Choose(browser.TestID("pause-length"), "4")
-	p.SeeText(form, "2 jobs would have run", "yacron2 job pause -for=168h -match='backup-*'", "Pause 2 jobs until")
+	p.SeeText(form, "2 jobs would have run", "yacron2 pause -for=168h -match='backup-*'", "Pause 2 jobs until")
 	p.Click(browser.TestID("pause-submit"))
 	paused("backup-mail", "")
 	there.Click(pauseIndicator)
@@ -407,7 +407,7 @@ func TestAmbiguousNames(t *testing.T) {
 	p := open(t, n, browser.Options{})
 	p.Await("a heading and both jobs", "all('.rows .group').length === 1 && all('.rows .row').length === 2")
 	p.Visit(n.API() + "/#pause/-all")
-	p.SeeText(browser.TestID("maintenance"), "yacron2 job pause -for=2h -cluster -- -all")
+	p.SeeText(browser.TestID("maintenance"), "yacron2 pause -for=2h -- -all")
 }
 
 // Problems stay on top in every order, and the address keeps the order.

@@ -76,7 +76,7 @@ func TestFirstProblemIsOnTheFirstScreenOfAPhone(t *testing.T) {
 	examine(t, p, "phone-problem", "light")
 	p.Await("the first problem is in sight", "all('.row.trouble').some((row) => row.getBoundingClientRect().bottom <= innerHeight)")
 	p.Click(row("backup"))
-	p.SeeText(browser.TestID("repair-commands"), "yacron2 job run backup")
+	p.SeeText(browser.TestID("repair-commands"), "yacron2 run backup")
 }
 
 func TestOnlyTheMostUrgentBannerIsShown(t *testing.T) {

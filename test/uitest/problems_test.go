@@ -50,7 +50,7 @@ func TestLongOutput(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "talk", Schedule: never, Command: "seq 6000; " + g.wait() + "; echo finished", More: "captureStdout: true"})
-	command(t, c.Nodes[1], "job", "run", "talk")
+	command(t, c.Nodes[1], "run", "talk", "-node", c.Nodes[1].NodeName)
 	p := openAt(t, c.Nodes[0], "/#job/talk", browser.Options{})
 	p.SeeText(logView, "6000", "earlier lines not shown")
 	g.open(t)

@@ -75,7 +75,7 @@ func TestRunsPage(t *testing.T) {
 
 func TestTimelineOfLastNight(t *testing.T) {
 	t.Parallel()
-	p := openAt(t, afterAMonth(t), "/#timeline", browser.Options{})
+	p := openAt(t, afterAMonth(t), "/#runs/timeline", browser.Options{})
 	p.ClickButton("runs-page", "Last night")
 	p.Reload()
 	p.SeeText(timeline, "53 runs, 2 failed")

@@ -17,7 +17,7 @@ func TestDrained(t *testing.T) {
 	c.AwaitAgreement("yacron-a")
 	testcluster.Eventually(t, "the new cluster accepts writes", lastOutcome(c.Nodes[0], "probe", "success"))
 	b := c.Nodes[1]
-	command(t, b, "job", "run", "backup")
+	command(t, b, "run", "-node", b.NodeName, "backup")
 	command(t, b, "node", "drain", "-detach")
 	p := open(t, b, browser.Options{})
 	p.SeeText(banner("standby"), "yacron-b has been draining", "is waiting for backup")

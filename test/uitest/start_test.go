@@ -25,7 +25,7 @@ parameters:
 	submit := browser.TestID("start-submit")
 	p.SeeText(jobPage, "!mail")
 	p.Press("r")
-	p.SeeText(form, "SINCE='1 hour'", "SIZE=all", "job run -node owner -wait resize-images")
+	p.SeeText(form, "SINCE='1 hour'", "SIZE=all", "yacron2 run -node owner -wait resize-images")
 	p.SeeText("label:has(#node-yacron-c:disabled)", "does not match")
 
 	p.Click("#node-yacron-b")

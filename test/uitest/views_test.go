@@ -132,7 +132,7 @@ var views = []struct {
 	{"maintenance", func(p *browser.Page) {
 		p.Click(browser.TestID("view-pause"))
 		p.Type(browser.TestID("pause-which"), "*")
-		p.SeeText(browser.TestID("maintenance"), "report-sales", "warm-cache", "yacron2 job pause -for=2h -all")
+		p.SeeText(browser.TestID("maintenance"), "report-sales", "warm-cache", "yacron2 pause -for=2h -all")
 	}},
 }
 

@@ -129,7 +129,7 @@ Try these in another terminal:%[8]s
   curl -s %[2]s/cluster
   curl -s %[2]s/status
   %[4]s why -address %[2]s tick-leader-only
-  %[4]s job run -address %[2]s tick-leader-only
+  %[4]s run -address %[2]s tick-leader-only
 
 Kill the leader during a backup, and query another node:
   kill -9 %[6]d

@@ -19,7 +19,6 @@ import { JobPage, partNamed } from './job-page/job-page.js';
 import { startKeys } from './shell/shortcuts.js';
 import { openLinkedView, reloadView } from './routing/deep-links.js';
 import { startNotices } from './shell/desktop-notifications.js';
-import { currentAddress } from './routing/legacy-fragments.js';
 import { pref, setPref } from './state/preferences.js';
 import { askSilence } from './actions/silences.js';
 import { store } from './state/store.js';
@@ -62,10 +61,6 @@ function go(hash) {
 
 /** Shows the view that the URL fragment selects. */
 function route() {
-  const address = currentAddress(location.hash, store.now());
-  if (address !== location.hash) {
-    history.replaceState(null, '', address);
-  }
   const [what = '', name = '', part = '', run = ''] = segments();
   store.want('page', { host: split(name).host });
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;

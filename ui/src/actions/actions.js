@@ -134,7 +134,7 @@ export async function startOnOwner(job, start) {
   try {
     return await start(owner);
   } catch (error) {
-    const isRefusal = owner !== '' && errorText(error).includes('(web.remoteStart)');
+    const isRefusal = error instanceof api.FailedStart && error.code === 'refused';
     if (isRefusal && store.allows(job, store.node)) {
       return start('');
     }

@@ -281,7 +281,7 @@ class MaintenancePage extends HTMLElement {
         ? '-all'
         : job === undefined
           ? `-match=${shellWord(match ?? '')}`
-          : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(this.#isPlanned ? split(job).name : job)}`;
+          : `${job.startsWith('-') ? '-- ' : ''}${shellWord(this.#isPlanned ? split(job).name : job)}`;
     replace(
       this.#preview,
       h('h2', {}, 'What this does'),
@@ -305,7 +305,7 @@ class MaintenancePage extends HTMLElement {
       h(
         'code',
         { class: 'command' },
-        `yacron2 job pause${from} -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
+        `yacron2 pause${from} -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
       ),
     );
   }

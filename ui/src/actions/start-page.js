@@ -180,7 +180,7 @@ class StartPage extends HTMLElement {
       parameters.length > 0 &&
         h('p', { class: 'dim' }, 'The values are passed as environment variables, never as command text.'),
       h('h2', {}, 'On the command line'),
-      h('code', { class: 'command' }, `yacron2 job run ${words.map(shellWord).join(' ')}`),
+      h('code', { class: 'command' }, `yacron2 run ${words.map(shellWord).join(' ')}`),
     ]);
   }
 

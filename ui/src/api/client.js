@@ -24,6 +24,15 @@ export class APIError extends Error {
   }
 }
 
+/** A node has answered that it did not start or cancel a job. */
+export class FailedStart extends Error {
+  /** @param {Start} answer */
+  constructor({ reason, code }) {
+    super(reason);
+    this.code = code;
+  }
+}
+
 /** A proxy has redirected a request to its login page. */
 export class SignInError extends APIError {
   constructor() {
@@ -288,7 +297,7 @@ export async function notReady() {
 async function postAction(path, body) {
   const answer = await readBody((await post(path, body)).json());
   if (answer.state === 'failed') {
-    throw new Error(answer.reason);
+    throw new FailedStart(answer);
   }
   return answer;
 }

@@ -382,7 +382,7 @@
  * @property {"started"|"waiting"|"failed"} state
  * @property {string} [run_id]
  * @property {string} [reason]
- * @property {"running"|"unsettled"|"excluded"} [code]
+ * @property {"running"|"unsettled"|"excluded"|"refused"} [code]
  * @property {string} [node]
  * @property {Instant} [firing]
  * @property {boolean} [together]

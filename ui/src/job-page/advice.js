@@ -25,7 +25,7 @@ export function adviceFor(job) {
   if (job.awaiting) {
     return { kind: 'decide', label: 'Approve', firing: job.awaiting[0], again: false };
   }
-  const problem = problemsOf(job).find((one) => one.rerun || suggests(one, 'chain run') || suggests(one, 'job run'));
+  const problem = problemsOf(job).find((one) => one.rerun || suggests(one, 'chain run') || suggests(one, 'run'));
   if (problem?.rerun) {
     return adviceForFiring(job, problem, problem.rerun);
   }

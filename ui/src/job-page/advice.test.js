@@ -12,12 +12,12 @@ for (const [what, job, want] of [
   ['a healthy job', {}, { label: 'Run now', node: undefined }],
   ['a waiting approval', { awaiting: [firing] }, { label: 'Approve', firing, again: false }],
   ['a rejected approval', advised('chain approve', { firing }), { kind: 'decide', again: true }],
-  ['a failed firing', advised('job run', { firing, again: true }), { kind: 'rerun', label: 'Run again' }],
-  ['a missed firing', advised('job run', { firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
+  ['a failed firing', advised('run', { firing, again: true }), { kind: 'rerun', label: 'Run again' }],
+  ['a missed firing', advised('run', { firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
   ['a failed step', advised('chain retry', { firing }), { kind: 'retry', firing, from: ['load'] }],
   ['a step repaired outside of its round', advised('chain retry', { firing, from: ['mail'] }), { from: ['mail'] }],
   ['an overdue chain', advised('chain run', undefined, 'overdue'), { kind: 'round' }],
-  ['a failure on one host', { clusterPolicy: 'EveryNode', ...advised('job run') }, { kind: 'run', node: 'b' }],
+  ['a failure on one host', { clusterPolicy: 'EveryNode', ...advised('run') }, { kind: 'run', node: 'b' }],
 ]) {
   test(`the main action for ${what}`, () => {
     const advice = adviceFor({ name: 'load', ...job });

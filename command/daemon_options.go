@@ -10,17 +10,17 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-// legacyOptions lists the options of the releases without subcommands, and whether each takes a value.
-var legacyOptions = map[string]bool{"config": true, "log-level": true, "validate-config": false, "job-set-id": false, "version": false, "help": false}
+// daemonOptions lists the options of the Python daemon, which has no subcommands, and whether each takes a value.
+var daemonOptions = map[string]bool{"config": true, "log-level": true, "validate-config": false, "job-set-id": false, "version": false, "help": false}
 
-var legacyShort = map[byte]string{'c': "config", 'l': "log-level", 'v': "validate-config", 'h': "help"}
+var daemonShort = map[byte]string{'c': "config", 'l': "log-level", 'v': "validate-config", 'h': "help"}
 
-// legacyLevels maps the old log levels to the current ones.
-var legacyLevels = map[string]string{"DEBUG": "debug", "INFO": "info", "WARNING": "warn", "ERROR": "error", "CRITICAL": "error"}
+// daemonLevels maps the daemon's log levels to those of the agent.
+var daemonLevels = map[string]string{"DEBUG": "debug", "INFO": "info", "WARNING": "warn", "ERROR": "error", "CRITICAL": "error"}
 
-// parseLegacy returns the options by long name; switches have the value "true". As in the old parser,
+// parseDaemonOptions returns the options by long name; switches have the value "true". As in the daemon,
 // short options can be combined and have their value attached, and long ones can be abbreviated.
-func parseLegacy(args []string) (options map[string]string, err error) {
+func parseDaemonOptions(args []string) (options map[string]string, err error) {
 	options = map[string]string{}
 	for len(args) > 0 {
 		arg := args[0]
@@ -37,17 +37,17 @@ func parseLegacy(args []string) (options map[string]string, err error) {
 			}
 		case len(arg) < 2 || arg[0] != '-':
 			return nil, usagef("unexpected argument %q: options come after the command", arg)
-		case legacyShort[arg[1]] == "":
+		case daemonShort[arg[1]] == "":
 			return nil, misplacedOption(arg)
 		default:
-			name = legacyShort[arg[1]]
-			if rest := arg[2:]; rest != "" && legacyOptions[name] {
+			name = daemonShort[arg[1]]
+			if rest := arg[2:]; rest != "" && daemonOptions[name] {
 				value, attached = strings.TrimPrefix(rest, "="), true
 			} else if rest != "" {
 				args = append([]string{"-" + rest}, args...)
 			}
 		}
-		switch takesValue := legacyOptions[name]; {
+		switch takesValue := daemonOptions[name]; {
 		case !takesValue && attached:
 			return nil, usagef("--%s takes no value", name)
 		case !takesValue:
@@ -65,7 +65,7 @@ func parseLegacy(args []string) (options map[string]string, err error) {
 
 // expandOption returns the only long option that starts with prefix.
 func expandOption(prefix string) (string, error) {
-	found := slices.DeleteFunc(slices.Sorted(maps.Keys(legacyOptions)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+	found := slices.DeleteFunc(slices.Sorted(maps.Keys(daemonOptions)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 	switch {
 	case prefix == "" || len(found) == 0:
 		return "", misplacedOption("--" + prefix)
@@ -78,14 +78,14 @@ func expandOption(prefix string) (string, error) {
 // translate converts a command line without a command to the equivalent command, and prints that as a
 // hint.
 func translate(args []string, env Env) ([]string, error) {
-	o, err := parseLegacy(args)
+	o, err := parseDaemonOptions(args)
 	level, validate, jobSetID := o["log-level"], o["validate-config"] != "", o["job-set-id"] != ""
 	switch {
 	case err != nil:
 		return nil, err
 	case o["help"] != "":
 		return []string{"-help"}, nil
-	case level != "" && legacyLevels[level] == "":
+	case level != "" && daemonLevels[level] == "":
 		return nil, usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
 	case o["version"] != "":
 		return []string{"version"}, nil
@@ -93,11 +93,11 @@ func translate(args []string, env Env) ([]string, error) {
 		// In most programs -v prints the version, so do not take it as a check of the default directory.
 		return nil, usagef("-v without other options is ambiguous").withHint("use: yacron2 validate, or: yacron2 version")
 	}
-	legacyDir := env.ConfigDirs[len(env.ConfigDirs)-1]
-	option, path := "-config-file", cmp.Or(o["config"], legacyDir)
+	daemonDir := env.ConfigDirs[len(env.ConfigDirs)-1]
+	option, path := "-config-file", cmp.Or(o["config"], daemonDir)
 	switch info, err := os.Stat(path); { //nolint:gosec // the operator names the path
-	case err != nil && path == legacyDir:
-		return nil, failf("no configuration found in %s", legacyDir).withHint("use: yacron2 agent -config-dir DIR")
+	case err != nil && path == daemonDir:
+		return nil, failf("no configuration found in %s", daemonDir).withHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():
 		option = "-config-dir"
 	}
@@ -108,7 +108,7 @@ func translate(args []string, env Env) ([]string, error) {
 	case validate:
 		out = []string{"validate", option, path}
 	case level != "":
-		out = append(out, "-log-level", legacyLevels[level])
+		out = append(out, "-log-level", daemonLevels[level])
 	}
 	env.hintf("legacy syntax; the current form is: yacron2 %s", shellJoin(out...))
 	return out, nil
