@@ -60,7 +60,7 @@ type Decision struct {
 	Count   int        `json:"count"`
 	At      Instant    `json:"at"` // when the newest was decided
 	Trigger string     `json:"trigger"`
-	Outcome string     `json:"outcome"` // run, skipped, pending, denied, missed, deferred, abandoned, retired
+	Outcome string     `json:"outcome"` // run, skipped, pending, denied, missed, abandoned, retired
 	Code    string     `json:"code"`
 	Reason  string     `json:"reason"`
 	Owner   NullString `json:"owner"`

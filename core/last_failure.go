@@ -74,7 +74,7 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 		return
 	}
 	if w.Result == Cancelled && j.Concurrency == Replace {
-		return // Another lane or version 0.4 may have replaced the run without setting its Cause.
+		return // Another lane may have replaced the run without setting its Cause.
 	}
 	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Kind == Manual && w.Result == Failed; mayBeCheck {
 		return // Only the record can tell.

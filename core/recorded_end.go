@@ -23,7 +23,7 @@ func (f JobFacts) provenEnd(run Run, now Time) (record *Record, from Time) {
 	return record, record.Ended + ownWriteWait
 }
 
-// isOf reports whether the record is about the given attempt. Versions before 0.9 do not record requests.
+// isOf reports whether the record is about the given attempt.
 func (r *Record) isOf(run Run) bool {
 	isScheduled := r.Firing != 0 && r.RequestedAt == 0
 	isIdentified := isScheduled || r.Request != 0

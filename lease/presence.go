@@ -29,7 +29,7 @@ type beat struct {
 	Regular  bool        `json:"regular,omitempty"` // the process writes heartbeats even while it is idle
 	Count    uint64      `json:"n"`
 
-	// Time is the node's wall clock in Unix milliseconds. It is 0 before version 0.6.
+	// Time is the node's wall clock in Unix milliseconds.
 	Time       int64 `json:"time,omitempty"`
 	AsksTime   bool  `json:"asks_time,omitempty"`   // the other nodes should write heartbeats
 	WrongClock bool  `json:"wrong_clock,omitempty"` // the node leaves the lease to others because of its clock

@@ -41,7 +41,6 @@ const (
 	DecidedPending   = outcome.DecidedPending
 	DecidedDenied    = outcome.DecidedDenied
 	DecidedMissed    = outcome.DecidedMissed
-	DecidedDeferred  = outcome.DecidedDeferred
 	DecidedAbandoned = outcome.DecidedAbandoned
 	DecidedRetired   = outcome.DecidedRetired
 )

@@ -18,13 +18,13 @@ type message struct {
 	Observed    time.Duration `json:"d,omitempty"`
 	LastSuccess time.Time     `json:"s,omitzero"`
 
-	// The remaining fields are for onProblem; see Notification. Version 0.5 ignores them.
+	// The remaining fields are for onProblem; see Notification.
 	Reminder bool          `json:"m,omitempty"`
 	Ending   health.Ending `json:"e,omitempty"`
 	List     int64         `json:"l,omitempty"`
 	Accepted []string      `json:"a,omitempty"` // the receivers that no longer need the message
 
-	// Version 0.6 also ignores these fields; see report.Tracker.
+	// See report.Tracker for these fields.
 	TimedOut       []string `json:"t,omitempty"` // a subset of Accepted
 	PartlyAccepted bool     `json:"y,omitempty"`
 }

@@ -18,8 +18,7 @@ const (
 	// problemPrefix and problemCheck identify a record of the default route.
 	problemPrefix = "\nproblem "
 	problemCheck  = "problem"
-	// routedPrefix identifies a record of the route that Alarm.Check names. Version 0.6 replicates such records, but
-	// otherwise ignores them.
+	// routedPrefix identifies a record of the route that Alarm.Check names.
 	routedPrefix = "\nrouted "
 )
 

@@ -2803,7 +2803,7 @@ components:
               count: {type: integer, minimum: 1}
               at: {$ref: "#/components/schemas/Instant"}
               trigger: {$ref: "#/components/schemas/Trigger"}
-              outcome: {type: string, enum: [run, skipped, pending, denied, missed, deferred, abandoned, retired]}
+              outcome: {type: string, enum: [run, skipped, pending, denied, missed, abandoned, retired]}
               code: {type: string}
               reason: {type: string}
               owner: {$ref: "#/components/schemas/StringOrNull"}

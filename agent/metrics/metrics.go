@@ -106,7 +106,7 @@ func New(now time.Time, from Sources) (m *Metrics, err error) {
 // decidedOutcomes are the final outcomes. Pending firings are counted once they are decided.
 var decidedOutcomes = []string{
 	scheduler.DecidedRun, scheduler.DecidedSkipped, scheduler.DecidedDenied, scheduler.DecidedMissed,
-	scheduler.DecidedDeferred, scheduler.DecidedAbandoned, scheduler.DecidedRetired,
+	scheduler.DecidedAbandoned, scheduler.DecidedRetired,
 }
 
 // AddProcess adds the process-wide go-metrics of libraries such as memberlist.

@@ -74,7 +74,7 @@ func (h *DB) HostJobsAreFull() bool {
 // errors.
 func (h *DB) SetAnnotation(n Annotation) error {
 	n.At = h.now()
-	// Version 0.5 orders these annotations by their time.
+	// The list of these annotations is ordered by time.
 	if previous, _, ok := h.Host(n.Node).Current(n.Kind, n.Job); ok && !wallclock.InFuture(previous.At, n.At) {
 		n.At = timing.Later(n.At, previous.At.Add(time.Millisecond))
 	}

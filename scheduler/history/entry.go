@@ -40,19 +40,6 @@ func (x entryIndex) resolve(p Pause) Pause {
 	return p
 }
 
-// resolveReceived is resolve for a decision from another node; mu is held. Versions before 0.7 drop the entry ID when
-// they pass a decision on, so the ID is taken from this node's copy of the decision.
-func (s *Pauses) resolveReceived(p ClusterPause) Pause {
-	if p.EntryID == "" && s.entries.byName[p.Job] != nil {
-		for _, known := range s.cluster {
-			if known.compare(p) == 0 {
-				p.EntryID = known.EntryID
-			}
-		}
-	}
-	return s.entries.resolve(p.Pause)
-}
-
 func (s *Pauses) configuredEntries() entryIndex {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

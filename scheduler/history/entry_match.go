@@ -15,7 +15,7 @@ import (
 // while the agent is stopped.
 
 const (
-	// These name the stored entries in LocalKV. Older versions keep a value without reading it.
+	// These name the stored entries in LocalKV.
 	entriesValue         = "entries"
 	machineEntriesValue  = "machine entries"
 	vanishedEntriesValue = "vanished machine entries"

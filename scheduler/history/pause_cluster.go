@@ -147,7 +147,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 	_ = s.change(func() {
 		for _, p := range pauses {
-			p.Pause = s.resolveReceived(p)
+			p.Pause = s.entries.resolve(p.Pause)
 			p.Earlier = tail(p.Earlier, earlierKept)
 			switch known, ok := s.cluster[p.key()]; {
 			case !ok && s.obsolete(p):

@@ -75,7 +75,7 @@ func (p PlannedPeriod) relevantUntil() time.Time { return timing.Later(p.Until, 
 func (p PlannedPeriod) IsBinding(now time.Time) bool { return now.Before(p.relevantUntil()) }
 
 const (
-	// plannedValue names the list of decisions in LocalKV. Older versions keep the value without reading it.
+	// plannedValue names the list of decisions in LocalKV.
 	plannedValue = "planned periods"
 	// plannedKept is the maximum length of that list.
 	plannedKept = 500

@@ -10,7 +10,7 @@ import (
 // A job with renamedFrom reads the pauses, silences and records of its former name. Nothing is moved, so the old name
 // still has them after a rollback.
 
-// renamesValue names the stored renames in LocalKV. Older versions keep the value without reading it.
+// renamesValue names the stored renames in LocalKV.
 const renamesValue = "renamed jobs"
 
 // rename is the former name of a job. Its JSON form is stored.

@@ -61,7 +61,7 @@ func (s Silence) replacing(older Silence) Silence {
 }
 
 const (
-	// silencesValue names the list of decisions in LocalKV. Older versions keep the value without reading it.
+	// silencesValue names the list of decisions in LocalKV.
 	silencesValue = "silences"
 	// silencesKept is the maximum length of that list.
 	silencesKept = 500

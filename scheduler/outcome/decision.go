@@ -28,7 +28,6 @@ const (
 	DecidedPending   = "pending"   // its claim is not settled
 	DecidedDenied    = "denied"    // another process holds it
 	DecidedMissed    = "missed"    // it did not run, and is recorded as missed
-	DecidedDeferred  = "deferred"  // not used since 0.3; the metric keeps its label
 	DecidedAbandoned = "abandoned" // a retry was given up
 	DecidedRetired   = "retired"   // a pending @reboot one-shot will not run here
 )

@@ -24,10 +24,10 @@ type Handover struct {
 	KillIn    time.Duration `json:"kill_in,omitempty"` // time left until SIGKILL, if one of the two is set
 	Notes     []string      `json:"notes,omitempty"`
 
-	// DetachedAt is when the first session was last known to belong to the run, since the boot. It is 0 before version 0.8.
+	// DetachedAt is when the first session was last known to belong to the run, since the boot.
 	DetachedAt time.Duration `json:"detached_at,omitempty"`
 
-	// Sessions are the further sessions that were found while the run was being ended. Version 0.8 ignores them.
+	// Sessions are the further sessions that were found while the run was being ended.
 	Sessions []trackedSession `json:"sessions,omitempty"`
 
 	Streams [2]*handedStream `json:"streams"` // by tag; nil: not captured

@@ -249,9 +249,6 @@ func Resume(spec Spec, h *Handover) *Process {
 
 // lastSeen returns the latest time since the boot at which the run's session is known to have existed.
 func (h *Handover) lastSeen() time.Duration {
-	if h.DetachedAt == 0 && h.Child { // An older version has just executed this one.
-		return sinceBoot()
-	}
 	return max(h.DetachedAt, h.Identity.Before)
 }
 

@@ -266,7 +266,7 @@ func (m *members) nestedSessions() (nested []trackedSession) {
 }
 
 // inherit continues the tracking of an earlier agent that had begun to end the run. That agent may have missed a
-// process, and version 0.8 does not search for nested sessions at all.
+// process.
 func (m *members) inherit(nested []trackedSession) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

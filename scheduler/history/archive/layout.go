@@ -57,7 +57,7 @@ type series struct {
 func seriesOf(r history.Record) series {
 	s := series{Job: r.Job(), Status: r.Status(), Node: r.Node()}
 	if r.Run != nil {
-		s.Status = string(r.Run.Outcome) // Older versions must find a lost poll in the same series.
+		s.Status = string(r.Run.Outcome) // The stored series ignore Run.ShownOutcome.
 		s.Trigger = r.Run.Trigger
 	} else if r.Annotation != nil {
 		s.Kind = r.Annotation.Kind

@@ -41,7 +41,6 @@ type Reply struct {
 	Cursor cursor    `json:"cursor,omitzero"` // after the last of Offers or Records
 	Began  time.Time `json:"began,omitzero"`  // see Coverage
 	// Expired is the time from which the archive once had records. The records from then until Began have expired.
-	// Versions before 0.9 do not send it.
 	Expired time.Time `json:"expired,omitzero"`
 	More    bool      `json:"more,omitempty"` // the reply was truncated, so another request is needed
 

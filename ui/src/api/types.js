@@ -1029,7 +1029,7 @@
  * @property {number} count
  * @property {Instant} at
  * @property {Trigger} trigger
- * @property {"run"|"skipped"|"pending"|"denied"|"missed"|"deferred"|"abandoned"|"retired"} outcome
+ * @property {"run"|"skipped"|"pending"|"denied"|"missed"|"abandoned"|"retired"} outcome
  * @property {string} code
  * @property {string} reason
  * @property {StringOrNull} owner

@@ -89,7 +89,7 @@ const ofRunning = (run, job) => ({
 const ofMissed = (missed) => ({ ...missed, at: missed.firing ?? missed.at, look: 'missed', result: 'Missed' });
 
 /** @type {Record<string, Health>} */
-const decisionLooks = { missed: 'missed', abandoned: 'cancelled', pending: 'waiting', deferred: 'waiting' };
+const decisionLooks = { missed: 'missed', abandoned: 'cancelled', pending: 'waiting' };
 
 /** @param {Decision} decision @returns {FiringResult} */
 function ofDecision({ firing, at, first, count, outcome, code, reason, owner, node }) {

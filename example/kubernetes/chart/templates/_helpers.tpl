@@ -25,7 +25,7 @@ metadata:
 
 {{/*
 The settings into which .Values.config is merged. Only a first installation turns keepStdout on: an upgrade must not
-begin to show output to tokens, and the pods of 0.4 that still run would refuse the key.
+begin to show output to tokens.
 */}}
 {{- define "yacron2.settings" -}}
 {{- $existing := lookup "v1" "ConfigMap" .Release.Namespace (include "yacron2.name" .) }}
