@@ -14,7 +14,7 @@ import (
 
 // fleetState is the state of the voter a, which agrees with the voter b and with some confined workers on one tag.
 func fleetState(workers int) election.State {
-	own := []election.Member{{NodeName: "a", InstanceID: "a", Agreed: true, Readiness: election.Readiness{Reported: true}}}
+	own := []election.Member{{NodeName: "a", InstanceID: "a", Agreed: true}}
 	state := election.State{NodeName: "a", InstanceID: "a", Tags: []string{"web"}, ElectLeader: true, ConfiguredSize: 3}
 	state.SetLacks(nil)
 	state.Peers = []election.Peer{{NodeName: "b", InstanceID: "b", Status: election.StatusAgreed, Members: own, MutualAgreeing: []string{"a"}}}
