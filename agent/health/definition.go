@@ -45,7 +45,7 @@ func DefinitionOf(job *jobspec.Job) Definition {
 	}
 }
 
-// firesAt is false if the schedule is not known, as for the jobs of an old agent.
+// firesAt is false if the schedule is not known.
 func (d *Definition) firesAt(at time.Time) bool {
 	return d.Schedule != nil && !at.IsZero() && d.Schedule.Next(at.Add(-time.Second), d.Location).Equal(at)
 }
