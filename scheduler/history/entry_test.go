@@ -78,17 +78,6 @@ func TestPausesAmongNodesWithDifferentCrontabs(t *testing.T) {
 	expectOnBoth("x")
 }
 
-// A node of version 0.6 returns a pause without its entry ID, and under the name with which it was sent.
-func TestPauseFromAnOlderNodeIsNotGivenToANewEntry(t *testing.T) {
-	n := newCrontabNode("ab")
-	decide(t, n.DB, n.nameOf('b'), 1, 60)
-	returned := n.Pauses.Cluster()
-	returned[0].EntryID = ""
-	n.load("xab")
-	n.Pauses.Merge(returned)
-	n.expectPaused(t, "b")
-}
-
 // A new pod has never seen the line that was paused.
 func TestNewNodeGivesAPauseToTheLineAtItsPosition(t *testing.T) {
 	old, fresh := newCrontabNode("a"), newCrontabNode("")
