@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -50,7 +51,7 @@ func (w *world) runnersSince(job string, from time.Time) (runners, missed []stri
 }
 
 // expectRunners checks which nodes have run a frequent job. One firing may be missed, because a grant that has reached
-// a single voter when the fault begins stays with its holder.
+// a single voter when the fault begins is never granted again.
 func (w *world) expectRunners(job string, from time.Time, want ...string) {
 	runners, missed := w.runnersSince(job, from)
 	assert.Equal(w.t, want, runners, "nodes that ran %s", job)
@@ -187,24 +188,28 @@ func TestPreferLeaderJobMissesNothingWhenItLeavesASlowNode(t *testing.T) {
 	}
 }
 
-// A slow voter stores its grant on its own disk, and cannot release it. No other node can tell that the run has not
-// started, so Forbid skips the job.
-func TestForbidJobWhoseGrantStaysWithASlowNodeIsReported(t *testing.T) {
+// A slow voter stores its grant, but learns of that too late. It releases the grant through the history, so Forbid does
+// not skip the later firings.
+func TestForbidJobContinuesAfterASlowNodeReleasesItsGrant(t *testing.T) {
 	testutil.Long(t, "a cluster takes seconds")
-	job := sharedJob("forbid", object{"concurrencyPolicy": "Forbid", "sla": object{"maxTimeSinceSuccessSeconds": 60}})
+	job := sharedJob("forbid", object{"concurrencyPolicy": "Forbid", "onMiss": hook()})
 	playJobs(t, places[1], []object{job}, func(f *fleet) {
 		sleep(2 * time.Second)
+		faultAt := time.Now()
 		heal := f.net.slow(&delay{from: f.victim, by: 2300 * time.Millisecond})
 		sleep(3 * time.Minute)
-		isAboutJob := func(p problem) bool { return p.Job == "forbid" }
-		sent := f.sentProblems()
-		assert.True(f.t, slices.ContainsFunc(sent, isAboutJob), "onProblem should name the job: %q", summaries(sent))
+		_, missed := f.runnersSince("forbid", faultAt.Add(30*time.Second))
+		assert.Empty(f.t, missed, "missed firings later than 30 seconds after the fault")
+		sent := f.received("onMiss")
+		require.Len(f.t, sent, 1, "reports of missed firings")
+		assert.WithinDuration(f.t, faultAt.Truncate(sharedPeriod).Add(sharedPeriod), sent[0].Firing, 0, "the reported firing")
+		assert.Contains(f.t, sent[0].Reason, "lost contact with the majority")
 
 		heal()
 		sleep(time.Minute)
 		from := time.Now()
 		sleep(30 * time.Second)
-		_, missed := f.runnersSince("forbid", from)
+		_, missed = f.runnersSince("forbid", from)
 		assert.Empty(f.t, missed, "missed firings after the repair")
 	})
 }
