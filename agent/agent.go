@@ -60,6 +60,9 @@ type Agent struct {
 	leftover leftover     // for the configuration in effect
 	unpaused removedPauses
 
+	dataDirIsOptional bool  // see dataDirAtStart
+	dataDirFailure    error // why the agent has given up its default data directory
+
 	reloaded  chan struct{} // wakes the self-reports
 	quiescing atomic.Bool   // for probes
 	contacted atomic.Bool   // see firstContact
@@ -83,10 +86,7 @@ func New(opts Options) (*Agent, error) {
 	if cfg == nil {
 		return nil, diags.Errors()
 	}
-	dataDir := opts.dataDir(cfg)
-	if previous != nil {
-		dataDir = previous.DataDir // only a restart changes it
-	}
+	dataDir, optional := dataDirAtStart(opts, cfg, previous)
 	left, err := leftoverAtStart(opts, cfg, dataDir)
 	if err != nil && previous == nil { // After a handover, a refusal would leave no agent.
 		return nil, err
@@ -102,15 +102,18 @@ func New(opts Options) (*Agent, error) {
 	if previous == nil {
 		previous = leftBehind(b.log, dataDir)
 	}
+	if previous == nil && optional { // The previous agent may have run in memory.
+		previous = leftBehind(b.log, "")
+	}
 	a := &Agent{
-		base: b, seen: seen, leftover: left, previous: previous,
+		base: b, seen: seen, leftover: left, previous: previous, dataDirIsOptional: optional,
 		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1),
 	}
 	if err := a.wire(cfg); err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
 	}
-	a.installFirst(cfg, diags)
+	a.installFirst(cfg, append(diags, a.dataDirDiagnostics(cfg)...))
 	return a, nil
 }
 

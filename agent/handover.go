@@ -43,6 +43,8 @@ type handover struct {
 	DataDir   string              `json:"data_dir,omitempty"`
 	Scheduler *scheduler.Handover `json:"scheduler"`
 	History   *history.Dump       `json:"history,omitempty"` // nil with a data directory
+
+	path string // of the file that Leave has written; "" for an upgrade in place
 }
 
 // CheckCluster reloads the configuration if it has changed, and returns why its cluster section was refused,
@@ -191,6 +193,7 @@ func leftBehind(log hclog.Logger, dataDir string) *handover {
 	case err != nil:
 		log.Warn("cannot read the state of the previous agent", "error", err)
 	case time.Since(h.Written).Abs() < handoverAge && (dataDir == "") == (h.History != nil):
+		h.path = f.Name()
 		return h
 	}
 	return nil
@@ -212,8 +215,12 @@ func (a *Agent) takeOver() error {
 	h := a.previous
 	a.previous = nil
 	if a.opts.Handover == nil {
+		path := handoverPath(a.dataInUse)
+		if h != nil {
+			path = h.path
+		}
 		// Remove the state file, because reading it twice would run firings twice.
-		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
+		if err := os.Remove(path); err != nil && h != nil {
 			return fmt.Errorf("state of the previous agent: %w", err)
 		}
 	}

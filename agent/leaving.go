@@ -35,7 +35,7 @@ func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member 
 		return status, nil
 	}
 	return status, fmt.Errorf("%w (%s): restore %s, or stop the other members first, or run yacron2 cluster remove %s",
-		errOthersRun, strings.Join(status.Running, ", "), filesToRestore(cfg, opts.dataDir(cfg)), member.Name)
+		errOthersRun, strings.Join(status.Running, ", "), filesToRestore(cfg, opts.DataDirFor(cfg)), member.Name)
 }
 
 // leftover describes a member list that remains in the data directory after the cluster section was removed,

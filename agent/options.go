@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"net"
@@ -30,7 +29,10 @@ type Options struct {
 	// Dev runs a built-in single-node configuration instead of files.
 	Dev bool
 
-	DataDir   string // if empty, the configured directory is used, or else memory
+	// StateDir contains the default data directories; see AccountStateDir. If it is empty, the default is memory.
+	StateDir string
+
+	DataDir   string // if empty, the configured directory is used, or else DefaultDataDir
 	LogLevel  string // trace, debug, info, warn or error
 	LogFormat string // text or json
 	NodeName  string // if empty, the configured name is used, or else the host name
@@ -58,9 +60,6 @@ type Options struct {
 	wrapAPI    func(http.Handler) http.Handler // optional
 	maxStreams int                             // the limit on open event streams; 0 means the default
 }
-
-// dataDir returns the data directory, "" without one.
-func (o Options) dataDir(cfg *config.Config) string { return cmp.Or(o.DataDir, cfg.DataDir) }
 
 // rosterDialer returns the dialer for reaching other members, or nil to use the real network.
 func (o Options) rosterDialer() roster.Dialer {
@@ -142,7 +141,7 @@ func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
-	s.Staged = opts.Staged
+	s.Staged, s.DefaultDataDir = opts.Staged, opts.DefaultDataDir()
 	if opts.Machine != nil {
 		s.Host = opts.Machine.Host()
 	}

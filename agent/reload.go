@@ -145,10 +145,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		diags = append(diags, a.reloadHostSettings(ctx)...)
 		return diags, diags.Errors()
 	}
-	if dir := a.opts.dataDir(cfg); dir != a.dataInUse {
-		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Ignored: true,
-			Message: "the data directory cannot change while the agent runs: a restart is required"})
-	}
+	diags = append(diags, a.dataDirDiagnostics(cfg)...)
 	old := a.config.Load()
 	left := a.leftoverAtReload(ctx, cfg)
 	if err := a.activate(ctx, left.restrict(cfg, a.seen)); err != nil {

@@ -39,7 +39,11 @@ func (a *Agent) wire(cfg *config.Config) error {
 
 // wireNode builds the parts that store, run and report jobs. They add what they open to the cleanup stack.
 func (a *Agent) wireNode(cfg *config.Config) (err error) {
-	a.storage, err = openStorage(a.base, a.previous, a.askArchive, &a.down)
+	if a.dataDirIsOptional {
+		a.storage, err = a.openDefaultStorage(cfg)
+	} else {
+		a.storage, err = openStorage(a.base, a.previous, a.askArchive, &a.down)
+	}
 	if err != nil {
 		return err
 	}

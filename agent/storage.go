@@ -50,9 +50,10 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 }
 
 // openHistory opens the history in the data directory, or creates an in-memory history if there is no data
-// directory.
+// directory. It continues the history of a previous agent that ran in memory.
 func openHistory(b *base, previous *handover) (*history.DB, error) {
-	if previous != nil && previous.History != nil {
+	inherited := previous != nil && previous.History != nil
+	if inherited && !b.durable() {
 		return history.Restore(previous.History)
 	}
 	if !b.durable() {
@@ -69,6 +70,11 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 	file.Boot = b.opts.bootID()
 	if m := b.opts.Machine; m != nil {
 		file.WrapWAL = m.WrapWAL
+	}
+	if inherited {
+		if err := previous.History.Save(file); err != nil {
+			return nil, err
+		}
 	}
 	return history.OpenFile(file)
 }

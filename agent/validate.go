@@ -24,11 +24,15 @@ func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	if cfg == nil {
 		return nil, diags
 	}
-	dataDir := opts.dataDir(cfg)
+	dataDir := opts.DataDirFor(cfg)
 	if c := cfg.Cluster; c != nil {
 		// Ignore a mismatch of node names, because the agent may get its name from the command line.
 		if err := checkStates(cfg, dataDir, c.NodeName); errors.Is(err, states.ErrDamaged) {
-			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: "the agent does not start: " + err.Error()})
+			effect := "the agent does not start: "
+			if opts.usesDefaultDataDir(cfg) {
+				effect = "the agent cannot use its default directory: "
+			}
+			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: effect + err.Error()})
 		}
 	}
 	left, _ := findLeftover(cfg, dataDir)

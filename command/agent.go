@@ -37,7 +37,7 @@ Supports systemd's Type=notify and watchdog.
 Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`)
 	o := c.sourceFlags()
 	c.flags.BoolVar(&o.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
-	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
+	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, the agent uses a directory in its account's state directory, and logs the path.")
 	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
 	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
 	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")

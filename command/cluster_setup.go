@@ -48,8 +48,9 @@ type nodeSetup struct {
 
 func (c *command) nodeSetupFlags() *nodeSetup {
 	s := new(nodeSetup)
+	s.StateDir = c.StateDir
 	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, or if the agent runs with -data-dir.")
+	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, and the agent runs with -data-dir, with -node-name or under a different account.")
 	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
 	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
 	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
@@ -67,9 +68,9 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 	if s.cfg, err = s.load(c, load); err != nil {
 		return err
 	}
-	if s.dataDir = cmp.Or(s.DataDir, s.cfg.DataDir); s.dataDir == "" {
+	if s.dataDir = s.DataDirFor(s.cfg); s.dataDir == "" {
 		return failf("a node needs a dataDir for its key and the member list").
-			withHint("add dataDir: /var/lib/yacron2 to the configuration or use -data-dir, and restart the agent if it runs")
+			withHint("set dataDir to a directory or use -data-dir, and restart the agent if it runs")
 	}
 	s.identity, _ = roster.Load(s.dataDir)
 	if net.ParseIP(s.advertise) != nil || s.advertise != "" && !strings.Contains(s.advertise, ":") {
@@ -228,7 +229,7 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 // writeDataDir adds dataDir to a configuration that lacks it. It gets a file of its own, so that an agent without its
 // cluster section still finds the member list, and does not repeat the cluster's jobs.
 func (s *nodeSetup) writeDataDir(c *command) error {
-	if s.cfg.DataDir != "" {
+	if s.cfg.DataDir != "" || s.cfg.InMemory {
 		return nil
 	}
 	dir, err := filepath.Abs(s.dataDir)

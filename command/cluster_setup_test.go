@@ -172,3 +172,11 @@ func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
 		assert.Equal(t, tt.warned, warned, "%s: whether the command warns; stderr: %s", name, &warnings)
 	}
 }
+
+func TestClusterSetupFindsTheDefaultDataDir(t *testing.T) {
+	dir := jobsDir(t, "jobs: []\n")
+	c := &command{Env: Env{StateDir: t.TempDir()}}
+	s := &nodeSetup{source: source{agent.Options{ConfigDirs: []string{dir}, StateDir: c.StateDir}}, advertise: "127.0.0.1:1"}
+	require.NoError(t, s.prepare(c))
+	assert.Equal(t, c.StateDir, filepath.Dir(s.dataDir), "parent of the data directory")
+}

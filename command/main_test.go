@@ -31,7 +31,9 @@ const asProgram = "YACRON2_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		os.Exit(Run(os.Args[1:], ProcessEnv()))
+		env := ProcessEnv()
+		env.StateDir = "" // Tests must not write to the state directory of the machine.
+		os.Exit(Run(os.Args[1:], env))
 	}
 	goleak.VerifyTestMain(m)
 }

@@ -13,7 +13,7 @@ import (
 type source struct{ agent.Options }
 
 func (c *command) sourceFlags() *source {
-	s := &source{}
+	s := &source{agent.Options{StateDir: c.StateDir}}
 	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
 		"If there is neither -config-dir nor -config-file: "+strings.Join(c.ConfigDirs, ", or else ")+".")
 	c.flags.list(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")

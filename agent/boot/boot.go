@@ -22,6 +22,9 @@ import (
 type record struct {
 	path string // a line with the boot, then one for each configured path; "" remembers nothing
 	boot string // "" if every start of the agent counts as a boot
+
+	// former is read if path does not exist, because the previous agent may not have had a data directory.
+	former string
 }
 
 // Ran returns the configured paths whose @reboot jobs have run since the boot, and marks all paths as
@@ -31,18 +34,24 @@ type record struct {
 // The record is in the data directory or, without one, in the runtime directory, which is cleared at boot.
 // If it cannot be written, that is tried again until stop is called.
 func Ran(log hclog.Logger, dataDir string, roots []string) (done map[string]bool, stop func()) {
-	r := record{boot: ID()}
-	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
-	case dataDir != "":
-		r.path = filepath.Join(dataDir, "reboot")
-	case filepath.Base(os.Getenv("RUNTIME_DIRECTORY")) == "yacron2": // set by the unit, also with User=
-		r.path = filepath.Join(os.Getenv("RUNTIME_DIRECTORY"), "reboot")
-	case os.Geteuid() == 0:
-		r.path = filepath.Join(systemRuntimeDir, "yacron2", "reboot")
-	case runtimeDir != "":
-		r.path = filepath.Join(runtimeDir, "yacron2", "reboot")
+	r := record{boot: ID(), path: runtimePath()}
+	if dataDir != "" {
+		r.path, r.former = filepath.Join(dataDir, "reboot"), r.path
 	}
 	return r.ran(log, roots)
+}
+
+// runtimePath returns the path of the record of an agent without a data directory, or "".
+func runtimePath() string {
+	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
+	case filepath.Base(os.Getenv("RUNTIME_DIRECTORY")) == "yacron2": // set by the unit, also with User=
+		return filepath.Join(os.Getenv("RUNTIME_DIRECTORY"), "reboot")
+	case os.Geteuid() == 0:
+		return filepath.Join(systemRuntimeDir, "yacron2", "reboot")
+	case runtimeDir != "":
+		return filepath.Join(runtimeDir, "yacron2", "reboot")
+	}
+	return ""
 }
 
 func exists(path string) bool {
@@ -72,6 +81,9 @@ func (r record) ran(log hclog.Logger, roots []string) (done map[string]bool, sto
 		return done, func() {}
 	}
 	text, err := os.ReadFile(r.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		text, err = os.ReadFile(r.former)
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("cannot read which @reboot jobs have run since the boot", "error", err)
 	}

@@ -12,7 +12,7 @@ func TestRebootJobsRunOncePerBoot(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "data", "reboot")
 	log := hclog.NewNullLogger()
 	start := func(boot string, roots ...string) map[string]bool {
-		ran, stop := record{path, boot}.ran(log, roots)
+		ran, stop := record{path: path, boot: boot}.ran(log, roots)
 		stop()
 		return ran
 	}
@@ -49,14 +49,14 @@ func TestCronHasRunRebootJobs(t *testing.T) {
 	}
 	defer func(old []string) { cronRan = old }(cronRan)
 	cronRan = []string{mark}
-	ran, _ := record{filepath.Join(t.TempDir(), "reboot"), "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
+	ran, _ := record{path: filepath.Join(t.TempDir(), "reboot"), boot: "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
 	if !ran["/etc/cron.d"] || ran["/srv/cron.d"] {
 		t.Errorf("taken for done: %v", ran)
 	}
 }
 
 func TestRecordIsWrittenLater(t *testing.T) {
-	r, log, roots := record{t.TempDir(), "one"}, hclog.NewNullLogger(), []string{"/a"} // a folder is in the way
+	r, log, roots := record{path: t.TempDir(), boot: "one"}, hclog.NewNullLogger(), []string{"/a"} // a folder is in the way
 	_, stop := r.ran(log, roots)
 	if err := os.Remove(r.path); err != nil {
 		t.Fatal(err)
@@ -64,5 +64,14 @@ func TestRecordIsWrittenLater(t *testing.T) {
 	stop()
 	if ran, _ := r.ran(log, roots); !ran["/a"] {
 		t.Error("the jobs would run again")
+	}
+}
+
+func TestRebootJobsAreNotRepeatedInANewDataDir(t *testing.T) {
+	former := filepath.Join(t.TempDir(), "reboot")
+	record{path: former, boot: "one"}.ran(hclog.NewNullLogger(), []string{"/a"})
+	ran, _ := record{path: filepath.Join(t.TempDir(), "reboot"), boot: "one", former: former}.ran(hclog.NewNullLogger(), []string{"/a"})
+	if !ran["/a"] {
+		t.Error("the record of the agent without a data directory is ignored")
 	}
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 
 	"golang.org/x/crypto/ssh"
@@ -39,7 +38,7 @@ func (l *loader) applied(all *node) []*file {
 	if section == nil || l.sources.Applied == nil {
 		return nil
 	}
-	b, err := l.sources.Applied(cmp.Or(l.sources.DataDir, all.str("dataDir")))
+	b, err := l.sources.Applied(l.dataDir(all))
 	if err != nil {
 		l.fail(section.pos, "apply", err.Error(), "apply the files again")
 	}
@@ -61,8 +60,8 @@ func (l *loader) apply(e *entry) *Apply {
 		l.fail(e.pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
 		l.fail(e.pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
-	case !l.jobs.hasDataDir():
-		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", "set dataDir at the top level, or pass -data-dir")
+	case l.inMemory():
+		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
 	}
 	n := e.value.get("signers")
 	a := &Apply{Cluster: e.value.str("cluster")}

@@ -161,7 +161,7 @@ func TestApplySection(t *testing.T) {
 		_, diags := loadApplied(t, host, false, nil)
 		wantProblem(t, diags.Errors(), want)
 	}
-	dir := directoryWith(t, map[string]string{"host.yaml": "apply: {signers: signers}"})
+	dir := directoryWith(t, map[string]string{"host.yaml": "dataDir: ''\napply: {signers: signers}"})
 	_, diags := Load(Sources{Dirs: []string{dir}})
 	wantProblem(t, diags.Warnings(), `cannot read "signers"`)
 	wantProblem(t, diags.Warnings(), "needs a dataDir")

@@ -47,7 +47,8 @@ type Config struct {
 	OnTrouble *report.Hooks // of the cluster; nil: no reports
 	OnProblem *OnProblem    // nil: no reports
 
-	DataDir          string        // "" keeps everything in memory
+	DataDir          string        // as configured; "" selects the default, unless InMemory is set
+	InMemory         bool          // the files ask for no data directory
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min
 	ShutdownTimeout  time.Duration // 0: running jobs are awaited without limit
 

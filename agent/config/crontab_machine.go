@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -207,12 +206,12 @@ func (m *machineCrontabs) account(name string) (Account, error) {
 
 // formerCrontabAccounts returns Config.CrontabAccounts from the previous load. After a restart, the accounts come from
 // the data directory.
-func (l *loader) formerCrontabAccounts() map[string]uint32 {
+func (l *loader) formerCrontabAccounts(top *node) map[string]uint32 {
 	switch s := l.sources; {
 	case s.Previous != nil:
 		return s.Previous.CrontabAccounts
 	case s.CrontabAccounts != nil:
-		return s.CrontabAccounts(cmp.Or(s.DataDir, l.cfg.DataDir))
+		return s.CrontabAccounts(l.dataDir(top))
 	}
 	return nil
 }

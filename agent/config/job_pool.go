@@ -41,7 +41,7 @@ func (b *jobBuilder) whenElsewhereIsIgnored() string {
 // whenNoNodeIsChosen describes a job for which no election chooses a node to run a command. It returns "" for other jobs.
 func (b *jobBuilder) whenNoNodeIsChosen() string {
 	c := b.cfg.Cluster
-	isWholeAgent := b.hasDataDir() && !b.disk.portable // A file that has only jobs may be meant for a cluster.
+	isWholeAgent := b.namesDataDir() && !b.disk.portable // A file that has only jobs may be meant for a cluster.
 	switch {
 	case b.job.ClusterPolicy == election.EveryNode:
 		return "on a job whose clusterPolicy is " + b.job.PolicyName()

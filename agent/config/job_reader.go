@@ -76,7 +76,6 @@ func (jr *jobReader) read(raw []rawJob) {
 	assignEntryIDs(raw)
 	jobspec.Link(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
-	jr.warnNoDataDir(raw)
 }
 
 // warnSimultaneous warns if at least ten jobs, and more than a quarter of all, start at one instant.
@@ -98,39 +97,8 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	}
 }
 
-// hasDataDir reports whether the files or the command line name a data directory.
-func (jr *jobReader) hasDataDir() bool { return jr.cfg.DataDir != "" || jr.dataDir != "" }
-
-// warnNoDataDir warns that chains and catch-up need a data directory.
-func (jr *jobReader) warnNoDataDir(raw []rawJob) {
-	const hint = "set dataDir at the top level"
-	for _, r := range raw {
-		switch j := r.job; {
-		case jr.hasDataDir() || jr.disk.portable:
-			return
-		case len(j.After) > 0:
-			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, a chain that is in progress is lost when the agent restarts", hint)
-			return
-		case j.OnMissed == jobspec.MissedRunOnce || j.OnMissed == jobspec.MissedRunAll:
-			at := cmp.Or(r.own.get("onMissed"), r.defaults.get("onMissed")).pos
-			jr.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, firings missed while the agent was down cannot be detected", hint)
-			return
-		}
-	}
-}
-
-// leaderJobs checks that the backend can store the states of the jobs.
-func (l *loader) leaderJobs() {
-	found := slices.ContainsFunc(l.cfg.Jobs, func(j *jobspec.Job) bool { return j.ClusterPolicy == election.Leader })
-	switch c := l.cfg.Cluster; {
-	case c == nil:
-	case c.Kubernetes != nil:
-		l.leaseRoom()
-	case c.Gossip != nil && c.ElectLeader && found && !l.jobs.hasDataDir():
-		l.note(l.clusterAt, "dataDir", "without dataDir a node loses the states of the jobs on restart: if a majority of the nodes restart within a few seconds, Leader jobs that are due during the restart do not run",
-			"set dataDir on each node, or restart one node at a time, some seconds apart")
-	}
-}
+// namesDataDir reports whether the files or the command line name a data directory.
+func (jr *jobReader) namesDataDir() bool { return jr.cfg.DataDir != "" || jr.dataDir != "" }
 
 // leaseRoom warns if a Kubernetes Lease may lack room for the states. Their size is only an estimate.
 func (l *loader) leaseRoom() {

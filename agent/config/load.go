@@ -25,6 +25,8 @@ type Sources struct {
 
 	// DataDir is the data directory if it is not the configured one.
 	DataDir string
+	// DefaultDataDir is the data directory if the files lack the key dataDir.
+	DefaultDataDir string
 
 	// Applied returns the Bundle that is read last if there is an apply section. It and its result may be nil.
 	Applied func(dataDir string) (*Bundle, error)
@@ -194,6 +196,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	jobs, all, crontabDefaults := l.gather(roots)
 	cfg := l.cfg
 	l.decode(all, fileKeys, "", cfg)
+	cfg.InMemory = all.find("dataDir") != nil && cfg.DataDir == ""
 	if n := all.get("shutdownTimeout"); n != nil {
 		if v, ok := parseSeconds(n.text); ok && !(v > 0) {
 			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "remove the key to wait without a limit")
@@ -214,17 +217,19 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
-	l.readRole()
+	l.readRole(all)
 	l.warnOfClusterReports(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
-	l.leaderJobs()
+	if cfg.Cluster != nil && cfg.Cluster.Kubernetes != nil {
+		l.leaseRoom()
+	}
 	l.checkDataDir(all)
 	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
-		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts())...)
+		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts(all))...)
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem != nil)
 	}
 	l.checkStagedIsRead()

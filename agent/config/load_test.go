@@ -511,40 +511,17 @@ func TestSecretsStayHidden(t *testing.T) {
 	}
 }
 
-// A cluster that keeps its votes in memory can lose firings when its nodes restart together.
-func TestClusterWithoutDataDir(t *testing.T) {
-	text := func(dataDir, policy string) goldenFile {
-		return yamlFile(dataDir + `
-cluster:
-  listen: 0.0.0.0:8443
-  peers: [{host: p:8443}, {host: q:8443}]
-  electLeader: true
-  tls: {ca: /ca.pem, cert: /cert.pem, key: /key.pem}
-jobs:
-  - {name: j, command: x, schedule: "* * * * *", clusterPolicy: ` + policy + `}
-`)
-	}
-	for _, test := range []struct {
-		dataDir, policy string
-		noted           bool
-	}{{"", "Leader", true}, {"dataDir: /var/lib/yacron2", "Leader", false}, {"", "EveryNode", false}} {
-		_, ds := loadFiles(t, testHost{root: true}, text(test.dataDir, test.policy))
-		noted := slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Severity == Note && d.Key == "dataDir" })
-		if noted != test.noted {
-			t.Errorf("%q, %s: noted %t, want %t: %v", test.dataDir, test.policy, noted, test.noted, ds)
-		}
-	}
-}
-
-func TestDataDirOfTheCommandLineIsNotMissed(t *testing.T) {
-	const text = `
-cluster: {listen: "0.0.0.0:8443", peers: [{host: "p:8443"}, {host: "q:8443"}], electLeader: true, tls: {ca: /ca, cert: /cert, key: /key}}
-jobs: [{name: j, command: x, schedule: "@daily", onMissed: run-all}]`
-	for dir, want := range map[string]int{"": 2, "/data": 0} {
-		_, ds := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: testHost{}, DataDir: dir})
-		if ds = slices.DeleteFunc(ds, func(d Diagnostic) bool { return !strings.Contains(d.Message, "dataDir") }); len(ds) != want {
-			t.Errorf("with -data-dir=%s: %v", dir, ds)
-		}
+func TestStoredFilesAreReadFromTheDataDirInEffect(t *testing.T) {
+	for _, test := range []struct{ text, option, want string }{
+		{"", "", "/default"}, {"dataDir: /a", "", "/a"}, {"dataDir: ''", "", ""}, {"dataDir: ''", "/option", "/option"},
+	} {
+		var got string
+		_, ds := Load(Sources{
+			Inline: []Inline{{"a.yaml", test.text + "\ncluster: {advertise: 'a:1'}"}}, Host: testHost{},
+			DataDir: test.option, DefaultDataDir: "/default", Role: func(dir string) Role { got = dir; return Role{} },
+		})
+		assert.Equal(t, test.want, got, "directory for %+v", test)
+		assert.Equal(t, test.want == "", strings.Contains(ds.Error(), "needs the dataDir"), "whether there is a warning for %+v", test)
 	}
 }
 

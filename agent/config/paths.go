@@ -14,15 +14,28 @@ import (
 // This file checks the paths that the agent writes to. The configuration may be meant for another machine, so an
 // unusable path is only a warning, and a missing one only a note.
 
+// dataDir returns the agent's data directory, or "" if it has none. top has the top-level keys.
+func (l *loader) dataDir(top *node) string {
+	if top.find("dataDir") == nil {
+		return cmp.Or(l.sources.DataDir, l.sources.DefaultDataDir)
+	}
+	return cmp.Or(l.sources.DataDir, top.str("dataDir"))
+}
+
+// inMemory reports whether the agent is told to run without a data directory.
+func (l *loader) inMemory() bool { return l.cfg.InMemory && l.sources.DataDir == "" }
+
+const needsDataDirHint = `remove dataDir: "", or name a directory`
+
 // checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
 func (l *loader) checkDataDir(top *node) {
 	key := "advertise"
 	if l.cfg.Confined {
 		key = "confined"
 	}
-	if n := top.get("cluster").get(key); n != nil && !l.jobs.hasDataDir() {
+	if n := top.get("cluster").get(key); n != nil && l.inMemory() {
 		l.warn(n.pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
-			"set dataDir at the top level, or pass -data-dir")
+			needsDataDirHint)
 	}
 	if l.cfg.DataDir == "" || l.sources.DataDir != "" {
 		return

@@ -12,7 +12,7 @@ func TestLoadFindsWhatTheAgentRefuses(t *testing.T) {
 	peers := numbered(257, "{host: 'n#:1'},")
 	for _, c := range []struct{ text, want string }{
 		{"cluster: {listen: 'a:1', tls: {ca: a, cert: b, key: c}, peers: [" + peers + "]}", "error: 257 peers"},
-		{"cluster: {advertise: 'a:1'}", "advertise needs the dataDir"},
+		{"dataDir: ''\ncluster: {advertise: 'a:1'}", "advertise needs the dataDir"},
 		{"cluster: {backend: kubernetes, kubernetes: {apiServer: 'HTTPS://a'}}", "must begin with https://"},
 		{"cluster: {backend: kubernetes, kubernetes: {kubeconfig: DIR/absent}}", "cannot be read now"},
 		{"dataDir: DIR/file", "is not a directory"},

@@ -24,7 +24,7 @@ func (r Role) Equal(other Role) bool {
 }
 
 // readRole sets the role for which the jobs are loaded, and adds its tags. The cluster section has been read.
-func (l *loader) readRole() {
+func (l *loader) readRole(top *node) {
 	c := l.cfg.Cluster
 	if !c.HasRoster() {
 		return
@@ -33,7 +33,7 @@ func (l *loader) readRole() {
 	if l.sources.Role == nil {
 		return
 	}
-	l.cfg.Role = l.sources.Role(cmp.Or(l.sources.DataDir, l.cfg.DataDir))
+	l.cfg.Role = l.sources.Role(l.dataDir(top))
 	if l.cfg.Confined && !l.cfg.Role.Worker { // It has lost its key, or is joining again.
 		l.cfg.Role = Role{Worker: true, Left: true}
 	}

@@ -4,6 +4,9 @@ web:
   listen: ["http://*:8080"]
   tokens: [{name: ops, scope: admin, fromFile: /secret/token}]
 
+# The pods have no volume. The states of the jobs are in the Lease.
+dataDir: ""
+
 # Runs are cancelled and recorded before terminationGracePeriodSeconds ends.
 shutdownTimeout: 600s
 

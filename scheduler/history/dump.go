@@ -1,10 +1,16 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // Dump is the content of a DB that has no file. During an in-place upgrade, the agent passes the Dump to the agent
@@ -64,4 +70,38 @@ func Restore(d *Dump) (*DB, error) {
 	}
 	h.before = h.number
 	return h, nil
+}
+
+// ErrOutdated means that a file contains an older history than the Dump that was to be saved in it.
+var ErrOutdated = errors.New("it is outdated, because an agent has run in memory since it was written")
+
+// Save writes the Dump to a new file, so that OpenFile continues its history. A file that has been used stays unchanged.
+func (d *Dump) Save(cfg FileConfig) error {
+	file, err := boltfile.OpenOrCreate(cfg.Path, cfg.LockWait)
+	if err == nil {
+		err = boltfile.Guard(func() error { return file.Update(func(tx *bolt.Tx) error { return d.write(tx, cfg.Node) }) })
+		err = cmp.Or(err, file.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("history file %s: %w", cfg.Path, withHint(err))
+	}
+	return nil
+}
+
+func (d *Dump) write(tx *bolt.Tx, node string) error {
+	if bucket(tx, bucketMeta) != nil {
+		return ErrOutdated
+	}
+	if err := prepare(tx); err != nil {
+		return err
+	}
+	for _, v := range d.Values {
+		if b := bucket(tx, v.Bucket); b != nil {
+			if err := b.Put(v.Name, v.Value); err != nil {
+				return err
+			}
+		}
+	}
+	meta := bucket(tx, bucketMeta)
+	return cmp.Or(meta.Put(keyReplicaID, []byte(d.ReplicaID+" "+node)), meta.Put(keyNumber, encodeNumber(d.Number)))
 }

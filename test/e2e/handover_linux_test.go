@@ -298,7 +298,7 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 		{"/nonexistent", "", "no such file or directory"},
 		{"/bin/true", "", "that program is not yacron2"},
 		{testcluster.Binary(t), "surprise: 1\n", "more.yaml:1"},
-		{testcluster.Binary(t), fmt.Sprintf("dataDir: %s\napply: {signers: signers, cluster: c}\n", t.TempDir()), "restart the agent"},
+		{testcluster.Binary(t), "apply: {signers: signers, cluster: c}\n", "restart the agent"},
 	}
 	for i, c := range cases {
 		install(t, link, c.program)

@@ -86,15 +86,6 @@ func (s snippet) name() string {
 // machineFiles moves the crontabs that a page names away from those of this machine.
 var machineFiles = strings.NewReplacer("/etc/cron", "/nonexistent/cron", "/var/spool/cron", "/nonexistent/cron")
 
-// installed adds the dataDir of the installation to a file in /etc/yacron2.d, and to a file that is applied to such an agent.
-func (s snippet) installed() snippet {
-	isInstalled := strings.HasPrefix(s.text, "# /etc/yacron2.d/") || strings.HasPrefix(s.text, "# jobs/")
-	if isInstalled && !strings.Contains(s.text, "dataDir:") {
-		s.text += "dataDir: /var/lib/yacron2\n"
-	}
-	return s
-}
-
 // asHCL returns the generated form of a YAML block.
 func (s snippet) asHCL(t *testing.T) snippet {
 	t.Helper()
@@ -127,7 +118,7 @@ func TestSnippets(t *testing.T) {
 				case s.language == "crontab":
 					checkGroup(t, all[i:min(i+2, len(all))])
 				case s.language == "yaml":
-					s = s.installed()
+					s = s
 					checkGroup(t, []snippet{s, s.asHCL(t)})
 				case filepath.Base(page) == "configuration.md" && i > 0:
 					checkGroup(t, all[i-1:i+1])

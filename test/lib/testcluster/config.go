@@ -65,9 +65,7 @@ func (s Settings) yaml(tls string) string {
 	for key := range strings.Lines(s.Web) {
 		b.WriteString("  " + strings.TrimSuffix(key, "\n") + "\n")
 	}
-	if s.DataDir != "" {
-		line(0, "dataDir", strconv.Quote(s.DataDir))
-	}
+	line(0, "dataDir", strconv.Quote(s.DataDir))
 	if s.Alone {
 		return b.String()
 	}

@@ -20,6 +20,16 @@ func Main(m *testing.M, parallel int) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+	// An agent without dataDir must not write to the state directory of the machine.
+	state, err := os.MkdirTemp("", "yacron2-state-")
+	if err == nil {
+		defer os.RemoveAll(state)
+		err = os.Setenv("XDG_STATE_HOME", state)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
 	code := m.Run()
 	if err := removeBinaries(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -34,6 +34,7 @@ begin to show output to tokens.
 history:
   keepStdout: true
 {{- end }}
+dataDir: "" # A pod with a volume overrides this with -data-dir.
 shutdownTimeout: {{ max (int .Values.terminationGracePeriodSeconds) 1 }}s
 web:
   listen: ["http://*:8080"]
