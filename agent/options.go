@@ -169,7 +169,6 @@ web:
 const DevJobs = `history:
   keepStdout: true                    # keep standard output for "job logs"
 defaults:
-  failsWhen: {producesStderr: false}  # only the exit code makes a run fail
   concurrencyPolicy: Forbid           # no new run while one is in progress
   executionTimeout: 1h                # end a run that hangs
 jobs:

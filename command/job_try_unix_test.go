@@ -42,7 +42,7 @@ func TestJobTry(t *testing.T) {
 		"secret":                    {keys: "command: echo $TOKEN, environment: [{key: TOKEN, value: long-enough}]", out: "***\n"},
 		"of other nodes":            {keys: "command: echo ran, nodes: [elsewhere], enabled: false", out: "ran\n"},
 		"exit code":                 {keys: "command: exit 3", code: exitFailed, err: "exited with code 3"},
-		"standard error":            {keys: "command: echo oops >&2", code: exitFailed, err: "wrote to standard error"},
+		"standard error":            {keys: "command: echo oops >&2, failsWhen: {producesStderr: true}", code: exitFailed, err: "wrote to standard error"},
 		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStderr: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
 		"time limit":                {keys: "command: exec sleep 600, executionTimeout: 0.01", code: exitFailed, err: "timed out"},
 		"retries":                   {keys: "command: echo ran; false, onFailure: {retry: {maximumRetries: 2}}", code: exitFailed, out: "ran\n", err: "up to 2 times"},

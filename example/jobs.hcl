@@ -1,6 +1,5 @@
 # Common job settings. The same in YAML: jobs.yaml
 defaults {
-  shell          = "/bin/bash"
   timezone       = "Europe/Berlin"
   capture_stdout = true
 }
@@ -8,10 +7,7 @@ defaults {
 # A string is passed to the shell ...
 job "disk-report" {
   schedule = "0 7 * * mon-fri"
-  command  = <<-EOT
-    set -o pipefail
-    df -h / /srv | tail -n +2 | sort -k5
-  EOT
+  command  = "df -h / /srv | tail -n +2 | sort -k5"
 }
 
 # ... and a list is executed directly.
@@ -30,10 +26,6 @@ job "thumbnails" {
 job "fetch-rates" {
   schedule = "5 */4 * * *"
   command  = "curl --fail --silent --location https://rates.example.org/today > /srv/rates"
-  fails_when {
-    produces_stdout = false
-    produces_stderr = false
-  }
   on_failure {
     retry {
       maximum_retries    = 3

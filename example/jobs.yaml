@@ -1,6 +1,5 @@
 # Common job settings. The same in HCL: jobs.hcl
 defaults:
-  shell: /bin/bash
   timezone: Europe/Berlin
   captureStdout: true
 
@@ -8,9 +7,7 @@ jobs:
   # A string is passed to the shell ...
   - name: disk-report
     schedule: "0 7 * * mon-fri"
-    command: |
-      set -o pipefail
-      df -h / /srv | tail -n +2 | sort -k5
+    command: df -h / /srv | tail -n +2 | sort -k5
 
   # ... and a list is executed directly.
   - name: thumbnails
@@ -26,7 +23,6 @@ jobs:
   - name: fetch-rates
     schedule: "5 */4 * * *"
     command: curl --fail --silent --location https://rates.example.org/today > /srv/rates
-    failsWhen: {producesStdout: false, producesStderr: false}
     onFailure:
       retry: {maximumRetries: 3, initialDelay: 10, maximumDelay: 300, backoffMultiplier: 2, jitter: 0.2}
 

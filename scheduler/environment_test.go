@@ -102,6 +102,10 @@ func TestPWDNamesTheWorkingDirectory(t *testing.T) {
 }
 
 func TestArgvAndCredential(t *testing.T) {
+	argv := func(j *jobspec.Job) []string {
+		argv, _ := j.Argv()
+		return argv
+	}
 	equal(t, "line", argv(&jobspec.Job{Command: jobspec.Command{Line: "a | b"}, Shell: "/bin/bash"}), []string{"/bin/bash", "-c", "a | b"})
 	equal(t, "default shell", argv(&jobspec.Job{Command: jobspec.Command{Line: ""}}), []string{"/bin/sh", "-c", ""})
 	equal(t, "list", argv(&jobspec.Job{Command: jobspec.Command{Argv: []string{"a b", "$c"}}, Shell: "/bin/bash"}), []string{"a b", "$c"})

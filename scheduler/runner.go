@@ -65,7 +65,6 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 	job := active.job
 	spec := run.Spec{
 		JobName: job.Name,
-		Argv:    argv(job),
 		Env:     active.environment(host, now),
 		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
@@ -90,6 +89,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		Stderr: host.stderr,
 		Logger: host.log,
 	}
+	spec.Argv, spec.Pipefail = job.Argv()
 	if active.output != nil {
 		spec.Recorder = active.output
 	}
@@ -104,14 +104,6 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 	readFileVariables(job, &spec)
 	spec.Refusal = cmp.Or(active.valueError, spec.Refusal)
 	return spec
-}
-
-// argv is what a job executes.
-func argv(job *jobspec.Job) []string {
-	if job.Command.Argv != nil {
-		return job.Command.Argv
-	}
-	return run.ShellArgv(job.Shell, job.Command.Line)
 }
 
 // credential is the user that a run switches to; nil if it keeps the agent's.

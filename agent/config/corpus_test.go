@@ -72,6 +72,7 @@ func TestFallbacks(t *testing.T) {
 		var keys []string
 		for _, k := range f.keys {
 			switch {
+			case k.name == "producesStderr": // The ID counts an omitted key as true; see canonicalJob.
 			case k.fallback != nil:
 				keys = append(keys, k.name+": '"+*k.fallback+"'")
 			case k.implied:

@@ -1,11 +1,13 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Origin is where a value was written. It is zero for built-in values.
@@ -46,6 +48,8 @@ type Explanation struct {
 type explainer struct {
 	values []Value
 	skip   map[string]bool // paths that do not apply
+
+	derived map[string]string // by path: the defaults that depend on other keys
 }
 
 // explain lists the values of a configuration: those of the jobs, whose raw forms are given,
@@ -61,7 +65,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	all := &Explanation{Settings: x.values}
 	keys := jobKeys.without("name")
 	for i := range jobs {
-		x := explainer{}
+		x := explainer{derived: derivedDefaults(cfg.Jobs[i])}
 		n := merged(jobs[i].defaults, jobs[i].own, jobKeys)
 		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
@@ -70,6 +74,14 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 		all.Jobs = append(all.Jobs, JobValues{Name: cfg.Jobs[i].Name, Values: x.values})
 	}
 	return all
+}
+
+// derivedDefaults returns the values of those keys of a job whose default depends on other keys.
+func derivedDefaults(j *jobspec.Job) map[string]string {
+	_, mode := j.Argv()
+	return map[string]string{
+		"failsWhen.producesStderr": strconv.FormatBool(j.FailureRules(mode).ProducesStderr),
+	}
 }
 
 func (x *explainer) add(path string, n *node, text string, hidden bool) {
@@ -89,7 +101,7 @@ func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 	case x.skip[path]:
 	case n == nil && strings.HasPrefix(path, "crontabs.overrides["): // an override has no defaults
 	case n == nil && f.fallback != nil:
-		x.add(path, nil, *f.fallback, false)
+		x.add(path, nil, cmp.Or(x.derived[path], *f.fallback), false)
 	case n.is(scalar):
 		x.add(path, n, n.text, f.sensitive)
 	default:

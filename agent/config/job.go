@@ -44,6 +44,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.Version = b.own.src.bundle.Version
 	}
 	b.readKeys()
+	b.pipes()
 	b.noteBackground()
 	b.replacedLists()
 	b.zone()
@@ -146,6 +147,8 @@ func (b *jobBuilder) key(key string, n *node) {
 		if j.ExecutionTimeout == forever {
 			j.ExecutionTimeout = 0
 		}
+	case "failsWhen":
+		_, j.StatesStderrRule = parseBool(n.str("producesStderr"))
 	case "onFailure":
 		b.overlay(n.get("retry"), retryKeys, "onFailure.retry.", &j.Retry)
 		b.partialRetry(n.get("retry"))

@@ -28,10 +28,10 @@ func sharedJobs(jobs []*jobspec.Job) []*jobspec.Job {
 	return slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return j.Local })
 }
 
-// jobSetID returns the fingerprint of the jobs that all nodes share: equal on two nodes if and only if
-// their jobs behave alike. The order of jobs, the way in which a value was written
-// and where it came from do not matter. Secrets and the values of environment
-// variables are not part of it; their sources and names are.
+// jobSetID returns the fingerprint of the jobs that all nodes share: equal on two nodes if
+// their jobs behave alike, and otherwise different, with the exception that canonicalJob describes.
+// The order of jobs, the way in which a value was written and where it came from do not matter.
+// Secrets and the values of environment variables are not part of it; their sources and names are.
 func jobSetID(jobs []*jobspec.Job) string {
 	var sums []string
 	for job := range canonicalJobs(sharedJobs(jobs)) {
@@ -146,7 +146,8 @@ func variableNames(j *jobspec.Job) []string {
 	return names
 }
 
-// canonicalJob converts a job. variables are its variableNames, which jobs can share.
+// canonicalJob converts a job. variables are its variableNames, which jobs can share. An omitted key counts with the default
+// that it had in 0.10, so that a new default does not change the ID of existing files.
 func canonicalJob(j *jobspec.Job, variables []string) canonical {
 	c := canonical{
 		Name:             j.Name,
@@ -171,7 +172,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		KillTimeout:      j.KillTimeout,
 		LostAfter:        j.LostAfter,
 		Distribution:     j.Distribution,
-		FailsWhen:        [4]bool{j.FailsWhen.ProducesStdout, j.FailsWhen.ProducesStderr, j.FailsWhen.NonzeroReturn, j.FailsWhen.Always},
+		FailsWhen:        [4]bool{j.FailsWhen.ProducesStdout, j.FailsWhen.ProducesStderr || !j.StatesStderrRule, j.FailsWhen.NonzeroReturn, j.FailsWhen.Always},
 		SuccessCodes:     j.FailsWhen.ExceptCodes,
 		Retry: canonicalRetry{
 			Maximum:      j.Retry.Maximum,

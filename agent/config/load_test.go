@@ -110,7 +110,7 @@ jobs:
 		TriggerRule: jobspec.AllSuccess,
 		OnMissed:    jobspec.MissedRunAll, MissedWithin: 25 * time.Minute, CatchupJitter: 20 * time.Second, OnlyIfLastSucceeded: true,
 		ExecutionTimeout: 250 * time.Millisecond, KillTimeout: 10 * time.Second,
-		FailsWhen: jobspec.FailsWhen{ProducesStderr: true, Always: true},
+		FailsWhen: jobspec.FailsWhen{Always: true},
 		Retry:     jobspec.Retry{Maximum: -1, MaximumDelay: time.Second, Multiplier: 2, Jitter: 0.5},
 	}
 	got := *cfg.Jobs[0]
@@ -140,7 +140,7 @@ jobs:
 	assert.Equal(t, "[{job_name} {stream_name}] ", plain.StreamPrefix, "default streamPrefix")
 	assert.Equal(t, election.Leader, plain.ClusterPolicy, "default clusterPolicy")
 	assert.Equal(t, jobspec.Allow, plain.ConcurrencyPolicy, "default concurrencyPolicy")
-	if want := (jobspec.FailsWhen{ProducesStdout: true, ProducesStderr: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
+	if want := (jobspec.FailsWhen{ProducesStdout: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
 		t.Errorf("failsWhen from defaults: %+v", plain.FailsWhen)
 	}
 	if want := (jobspec.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); !reflect.DeepEqual(plain.Retry, want) {

@@ -117,7 +117,7 @@ func (r *Run) Explain() (cause string, notes []string) {
 
 func (r *Run) howToAllowStderr() string {
 	if r.EntryID != "" { // a crontab has no failsWhen
-		return "append 2>&1 to the command"
+		return "append 2>&1 to each part of the command"
 	}
 	return "set failsWhen.producesStderr: false"
 }

@@ -96,9 +96,10 @@ type Job struct {
 	OnMissed            OnMissed
 	MissedWithin        time.Duration
 	CatchupJitter       time.Duration
-	OnlyIfLastSucceeded bool // a firing is skipped unless the newest run succeeded
-	OwnDeadline         bool // StartingDeadline was set for this job, not as a default
-	FailsWhen           FailsWhen
+	OnlyIfLastSucceeded bool          // a firing is skipped unless the newest run succeeded
+	OwnDeadline         bool          // StartingDeadline was set for this job, not as a default
+	FailsWhen           FailsWhen     // as configured; see FailureRules
+	StatesStderrRule    bool          `json:"-"` // the configuration sets FailsWhen.ProducesStderr
 	ExecutionTimeout    time.Duration // 0 means no limit
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
 	LostAfter           time.Duration // how long the node of a Leader run may be out of contact; 0, or MinLostAfter to MaxLostAfter
@@ -116,13 +117,6 @@ type Job struct {
 	OnApproval         *report.Hooks // a round that waits for this Approval; nil for other jobs
 	Statsd             *report.Statsd
 	Healthchecks       *report.Healthchecks // pinged at the start and end of each run; may be nil
-}
-
-// Command is what a job executes: either a line for the job's shell or an argument
-// vector that is executed as it is. Exactly one of the two is set.
-type Command struct {
-	Line string   // for shell -c
-	Argv []string // nil unless the command was given as a list
 }
 
 // SLA holds limits that trigger a report when exceeded. Zero disables a limit.

@@ -225,7 +225,8 @@ func (p *Process) finish(e exit, notes []string) {
 	p.returnBorrowed()
 	r.OutOfMemory, r.BelowMemoryLimit = p.cgroup.Close()
 
-	r.FinishedAt, r.ExitCode = e.at, e.code
+	r.Pipefail = p.settings.Pipefail
+	r.FinishedAt, r.ExitCode = e.at, r.Pipefail.exitCode(e.code)
 	if r.TimedOut {
 		r.ExitCode = ExitTimeout
 	}

@@ -11,7 +11,7 @@ import (
 // ShellArgv returns the arguments that run a command line in a shell. If shell is empty, the system's shell is used.
 func ShellArgv(shell, line string) []string {
 	if runtime.GOOS != "windows" {
-		return []string{cmp.Or(shell, "/bin/sh"), "-c", line}
+		return []string{cmp.Or(shell, systemShell), "-c", line}
 	}
 	if UsesCmd(shell) { // With -c, cmd.exe would succeed without running the command.
 		return []string{cmp.Or(shell, os.Getenv("ComSpec"), "cmd.exe"), "/c", line}

@@ -20,6 +20,8 @@ type Spec struct {
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
+	Pipefail Pipefail // the mode in which Argv runs its shell
+
 	DirOptional bool // if Dir is no directory, the command starts in /
 	ResolvePWD  bool // see Environment
 
@@ -140,8 +142,9 @@ type Result struct {
 	StartedAt  time.Time
 	FinishedAt time.Time // when the process ended, not when its pipes were drained
 	ExitCode   int
-	StartError string // why nothing was started, without any of the environment
-	Refused    bool   // StartError is Spec.Refusal
+	Pipefail   Pipefail // as in the Spec that the run was started with, possibly by an earlier agent
+	StartError string   // why nothing was started, without any of the environment
+	Refused    bool     // StartError is Spec.Refusal
 	TimedOut   bool
 	Cancelled  bool // Cancel was called before the end
 	Stdout     Stream

@@ -33,7 +33,7 @@ func soakKinds() []job {
 		{Job: spec{Name: "failing", Period: soakCycle}, fails: "3"},
 		{Job: spec{Name: "retried", Retries: 2}, fails: "4"},
 		{Job: spec{Name: "chatty"}, script: "seq -f 'line %g of a job that says much' 60; echo done >&2",
-			more: object{"captureStdout": true, "captureStderr": true, "failsWhen": object{"producesStderr": false}}},
+			more: object{"captureStdout": true, "captureStderr": true}},
 		{Job: spec{Name: "silent", Forbid: true, Lasts: time.Second}, script: "exec >/dev/null", more: object{"captureStdout": true}},
 		{Job: spec{Name: "limited"}, script: "sleep 60", more: object{"executionTimeout": 1, "killTimeout": 1}},
 		{Job: spec{Name: "reading", Period: soakCycle}, script: "cat", more: object{"captureStdout": true}},

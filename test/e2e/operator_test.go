@@ -38,7 +38,7 @@ jobs:
   - {name: daily, schedule: "0 0,23 * * * 2020", timezone: Asia/Tokyo, command: %[1]q, parameters: [{name: MODE, default: full}]}
   - {name: many*, schedule: "0 0 * * * 2020", command: "true"}
   - {name: deploy, schedule: manual, command: %[1]q, parameters: [{name: MODE, pattern: "[a-z]+"}]}
-  - {name: noisy, after: deploy, command: "echo note >&2"}
+  - {name: noisy, after: deploy, command: "echo note >&2", failsWhen: {producesStderr: true}}
   - {name: backup-db, schedule: manual, command: "exec sleep 60", executionTimeout: 0.1}
 `, `echo "$YACRON2_JOB_NAME $MODE" >> `+out))
 	c.Start()

@@ -30,7 +30,7 @@ func TestGuest(t *testing.T) {
 // configure restarts the agent with new jobs.
 func (m *machine) configure(jobs string) {
 	m.t.Helper()
-	m.write("/etc/yacron2.d/jobs.yaml", "defaults: {failsWhen: {producesStderr: false}}\n"+jobs)
+	m.write("/etc/yacron2.d/jobs.yaml", jobs)
 	m.run("systemctl reset-failed yacron2; systemctl restart yacron2") // systemd limits the rate of starts
 }
 

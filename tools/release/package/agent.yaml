@@ -2,7 +2,6 @@
 # Most people want these defaults. They apply to the jobs of the file that has them:
 #
 #     defaults:
-#       failsWhen: {producesStderr: false}  # only the exit code makes a run fail
 #       concurrencyPolicy: Forbid           # no new run while one is in progress
 #       executionTimeout: 1h                # end a run that hangs
 #       timezone: Europe/Berlin             # otherwise schedules are in UTC

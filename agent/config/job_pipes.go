@@ -1,0 +1,100 @@
+package config
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// maxParsedCommand is the size in bytes up to which a command is parsed. It limits the recursion of the parser.
+const maxParsedCommand = 32 << 10
+
+var (
+	// pipeCharacter matches a | that is not part of ||. It may still be quoted, or in a comment.
+	pipeCharacter = lazyregexp.New(`(?:^|[^|])\|(?:[^|]|$)`)
+	// enablesPipefail and disablesPipefail match the options of a shell or of set, as in "set -euo pipefail".
+	enablesPipefail  = lazyregexp.New(`\s-[a-zA-Z]*o\s+pipefail\b`)
+	disablesPipefail = lazyregexp.New(`\s\+[a-zA-Z]*o\s+pipefail\b`)
+	// shellName and scriptOption match the words that pass a script to a shell, as in "bash -ec SCRIPT".
+	shellName    = lazyregexp.New(`^(?:a|ba|da|k|z)?sh$`)
+	scriptOption = lazyregexp.New(`^-[a-z]*c[a-z]*$`)
+)
+
+// pipes decides whether the command gets pipefail. A command keeps the behaviour of its shell if the file has chosen one,
+// or is a crontab.
+func (b *jobBuilder) pipes() {
+	c := &b.job.Command
+	if c.Argv != nil {
+		c.HasUncheckedPipe = passesUncheckedPipe(c.Argv)
+		return
+	}
+	mode, inOtherShell := pipesOf(c.Line)
+	isCrontab := b.own.src != nil && b.own.src.dialect == crontabDialect
+	switch {
+	case mode == run.NoPipefail:
+	case disablesPipefail().MatchString(c.Line):
+		c.HasUncheckedPipe = true
+	case b.all.str("shell") == "" && !isCrontab:
+		c.Pipefail = mode
+	default:
+		c.HasUncheckedPipe = !enablesPipefail().MatchString(c.Line)
+	}
+	c.HasUncheckedPipe = c.HasUncheckedPipe || inOtherShell
+}
+
+// pipesOf returns the mode that suits the pipelines of a command line, and whether the line passes a script with an unchecked
+// pipe to a further shell. If the line cannot be parsed, each | counts as a pipe.
+func pipesOf(line string) (mode run.Pipefail, inOtherShell bool) {
+	if !mayHavePipe(line) {
+		return run.NoPipefail, false
+	}
+	if len(line) > maxParsedCommand {
+		return run.PipefailInScript, false
+	}
+	script, err := syntax.NewParser().Parse(strings.NewReader(line), "")
+	if err != nil {
+		return run.PipefailInScript, false
+	}
+	unquoted := func(w *syntax.Word) string { return strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'`) }
+	for n := range syntax.Preorder(script) {
+		if call, ok := n.(*syntax.CallExpr); ok {
+			inOtherShell = inOtherShell || passesUncheckedPipe(lists.Map(call.Args, unquoted))
+		} else if isPipe(n) {
+			mode = run.PipefailInScript
+		}
+	}
+	if len(script.Stmts) == 1 && isPipe(script.Stmts[0].Cmd) {
+		mode = run.PipefailInPipeline
+	}
+	return mode, inOtherShell
+}
+
+func mayHavePipe(text string) bool {
+	return strings.Contains(text, "|") && pipeCharacter().MatchString(text)
+}
+
+func isPipe(n syntax.Node) bool {
+	c, ok := n.(*syntax.BinaryCmd)
+	return ok && (c.Op == syntax.Pipe || c.Op == syntax.PipeAll)
+}
+
+// passesUncheckedPipe reports whether the words of a command start a shell without pipefail for a script that seems to
+// have a pipe, as in: flock /run/lock/x sh -c 'a | b'.
+func passesUncheckedPipe(words []string) bool {
+	if !slices.ContainsFunc(words, mayHavePipe) {
+		return false
+	}
+	shell := slices.IndexFunc(words, func(word string) bool { return shellName().MatchString(path.Base(word)) })
+	if shell < 0 {
+		return false
+	}
+	args := words[shell:]
+	script := slices.IndexFunc(args, scriptOption().MatchString) + 1
+	return script > 0 && slices.ContainsFunc(args[script:], mayHavePipe) && !enablesPipefail().MatchString(strings.Join(args, " "))
+}

@@ -1,0 +1,62 @@
+//go:build unix
+
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// These tests follow the defaults that decide the result of a run, from the file to a real process.
+
+func TestResultOfARun(t *testing.T) {
+	const succeeded, complained = "success, took", "wrote to standard error"
+	for keys, want := range map[string]string{
+		`command: "echo warning >&2"`:                                     succeeded,
+		`command: "echo 'a|b' >&2", shell: /bin/sh`:                       succeeded,
+		`command: "echo warning >&2 | cat"`:                               succeeded,
+		`command: "(exit 22) | gzip >/dev/null"`:                          "exited with code 22",
+		`command: "(exit 22) | cat", shell: ""`:                           "exited with code 22",
+		`command: "(exit 22) | cat", shell: /bin/sh`:                      succeeded,
+		`command: "seq 1000000 | head -n 1"`:                              succeeded,
+		`command: "seq 1000000 | head -n 1 && echo next"`:                 "exited with code 141",
+		`command: "exit 141"`:                                             "exited with code 141",
+		`command: "yes | head -n 1 >&2", failsWhen: {producesStderr: on}`: complained,
+
+		`command: "echo a >&2 | cat", shell: /bin/sh`:                                   complained,
+		`command: "echo a >&2 | cat", shell: /bin/sh, failsWhen: {always: false}`:       complained,
+		`command: "echo a >&2 | cat", shell: /bin/sh, failsWhen: {producesStderr: off}`: succeeded,
+		`command: "set -eo pipefail; echo a >&2 | cat", shell: bash`:                    succeeded,
+		`command: "command set +o pipefail; echo a >&2 | cat"`:                          complained,
+		`command: "env sh -c 'echo a >&2 | cat'"`:                                       complained,
+		`command: [sh, -ec, "echo a >&2 | cat"]`:                                        complained,
+		`command: [bash, -o, pipefail, -c, "echo a >&2 | cat"]`:                         succeeded,
+	} {
+		t.Run(keys, func(t *testing.T) {
+			assert.Contains(t, run(t, nil, "job", "try", "-config-dir", triedDir(t, keys), "it").err, want, "verdict")
+		})
+	}
+}
+
+func TestCrontabEntriesDoNotGetPipefail(t *testing.T) {
+	crontab := filepath.Join(t.TempDir(), "crontab")
+	require.NoError(t, os.WriteFile(crontab, []byte("@daily false | cat\n@daily echo warning >&2\n@daily echo error >&2 | cat\n"), 0o600))
+	dir := jobsDir(t, "include: ["+crontab+"]")
+	for name, code := range map[string]int{"crontab:1": exitOK, "crontab:2": exitOK, "crontab:3": exitFailed} {
+		assert.Equal(t, code, run(t, nil, "job", "try", "-config-dir", dir, name).code, "exit code for %s", name)
+	}
+}
+
+func TestConfigShowHasTheDefaultsThatDependOnOtherKeys(t *testing.T) {
+	for keys, want := range map[string]string{
+		`command: "a | b"`:                 `failsWhen.producesStderr +built in +false`,
+		`command: "a | b", shell: /bin/sh`: `failsWhen.producesStderr +built in +true`,
+	} {
+		dir := jobsDir(t, "jobs: [{name: it, schedule: manual, "+keys+"}]")
+		assert.Regexp(t, want, run(t, nil, "config", "show", "-config-dir", dir).out, "values of a job with %s", keys)
+	}
+}

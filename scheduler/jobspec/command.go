@@ -1,0 +1,40 @@
+package jobspec
+
+import "github.com/yacron2/yacron2/scheduler/run"
+
+// Command is what a job executes: either a line for the job's shell or an argument
+// vector that is executed as it is. Exactly one of the two is set.
+type Command struct {
+	Line string   // for shell -c
+	Argv []string // nil unless the command was given as a list
+
+	// Pipefail is the mode in which Line runs if the machine has a shell with that option.
+	Pipefail run.Pipefail `json:",omitempty"`
+	// HasUncheckedPipe is set if the command has a pipe that gets the option neither from the agent nor from the command.
+	HasUncheckedPipe bool `json:",omitempty"`
+}
+
+// Argv returns what the job executes on this machine, and the mode that is in effect.
+func (j *Job) Argv() ([]string, run.Pipefail) {
+	c := &j.Command
+	if c.Argv != nil {
+		return c.Argv, run.NoPipefail
+	}
+	if c.Pipefail != run.NoPipefail {
+		if argv := run.PipefailArgv(c.Line); argv != nil {
+			return argv, c.Pipefail
+		}
+	}
+	return run.ShellArgv(j.Shell, c.Line), run.NoPipefail
+}
+
+// FailureRules returns the rules for a run that was started in the given mode. Without pipefail, standard error is the only
+// sign that an early part of a pipeline has failed, so that rule is then on by default.
+func (j *Job) FailureRules(mode run.Pipefail) FailsWhen {
+	rules := j.FailsWhen
+	lacksPipefail := j.Command.HasUncheckedPipe || j.Command.Pipefail != run.NoPipefail && mode == run.NoPipefail
+	if lacksPipefail && !j.StatesStderrRule {
+		rules.ProducesStderr = true
+	}
+	return rules
+}
