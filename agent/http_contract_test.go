@@ -271,6 +271,8 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/off/cancel?node=node-a", asJSON, "", 200, mediaJSON, `{"state":"failed","reason":"the job is not running"`},
 		{"POST", "/jobs/ask/decision", asJSON, `{"decision": "perhaps"}`, 400, mediaJSON, `{"error":"decision must be`},
 		{"POST", "/jobs/last/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'last': the job is not an approval step`},
+		{"POST", "/jobs/none/lost/cancel", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},
+		{"POST", "/jobs/many/lost/cancel", asJSON, "", 200, mediaJSON, `[]`},
 		{"POST", "/jobs/none/retries/cancel", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},
 		{"POST", "/jobs/many/retries/cancel", asJSON, "", 409, mediaJSON, `{"error":"no retry of job 'many' is pending`},
 		{"POST", "/jobs/last/firings/2026-01-01T00:00:00Z/start?again=true&with=many", asJSON, "", 400, mediaJSON, `{"error":"the parameter 'with' requires`},
@@ -584,7 +586,7 @@ func (x *contractRun) whileStopping() {
 			return got.status == 503 && strings.Contains(got.body, "the agent is stopping")
 		})
 	}
-	for _, path := range []string{"/jobs/d.task/decision", "/jobs/d.task/retries/cancel", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
+	for _, path := range []string{"/jobs/d.task/decision", "/jobs/d.task/retries/cancel", "/jobs/d.task/lost/cancel", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
 		got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`)
 		assert.Equal(t, 503, got.status, "status of POST %s while the agent stops", path)
 	}

@@ -94,6 +94,11 @@ func (c *Client) CancelRetries(ctx context.Context, job string) error {
 	return c.act(ctx, jobPath(job, "retries/cancel"), nil)
 }
 
+// CancelLost gives up the runs of a job on nodes that do not answer, and returns the node of each such run.
+func (c *Client) CancelLost(ctx context.Context, job string) (nodes []string, err error) {
+	return post[[]string](ctx, c, jobPath(job, "lost/cancel"), nil)
+}
+
 func (c *Client) start(ctx context.Context, path string, parameters map[string]string) (Start, error) {
 	var content any
 	if len(parameters) > 0 {

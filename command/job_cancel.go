@@ -28,12 +28,21 @@ The command waits for the runs to end. They get SIGTERM, then SIGKILL after
 killTimeout. Pending retries are dropped too. If a run has not ended after a
 minute, the command fails, and the cancellation continues in the background.
 
+A run on a node that does not answer cannot be terminated. With -lost, the
+cluster records it as lost, so that it no longer blocks its job, its chain and
+its slots. If the run is still alive, it ends when its node answers again.
+
 Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
 the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
+	lost := c.flags.Bool("lost", false, "Give up the runs on nodes that do not answer. A new run can then overlap them.")
 	return func(ctx context.Context) error {
 		switch {
+		case *lost && (*retries || *node != ""):
+			return usagef("-lost cannot be combined with -retries or -node")
+		case *lost:
+			return c.cancelLost(ctx)
 		case *retries && *node != "":
 			return usagef("-retries cannot be combined with -node")
 		case *retries:
@@ -45,6 +54,17 @@ the request failed, 2 invalid usage.`)
 		}
 		return c.cancelWhereRunning(ctx)
 	}
+}
+
+func (c *command) cancelLost(ctx context.Context) error {
+	nodes, err := c.client.CancelLost(ctx, c.job)
+	if err == nil && len(nodes) == 0 {
+		return failf("%s has no run on a node that does not answer", c.job)
+	}
+	for _, node := range nodes {
+		c.printf("Gave up the run of %s on %s.\n", plain(c.job), plain(node))
+	}
+	return err
 }
 
 // cancelWhereRunning cancels the job if it is running on exactly one node.

@@ -18,8 +18,7 @@ type activity struct {
 	queueFits         bool // the queue was counted, and is not too long
 }
 
-// isRunning reports whether the job counts as running for its concurrency policy. A run on an unresponsive
-// node does not count, because a dead node would otherwise block the job for a day.
+// isRunning reports whether the job counts as running for its concurrency policy; see planner.isAlive.
 func (a *activity) isRunning() bool { return a.runsHere || a.runsElsewhere }
 
 // isHeldUpByPastFiring reports whether the job counts as running because of a backfill.
@@ -83,13 +82,19 @@ func (p *planner) presenceOf(r *Round, w *Work) Presence {
 }
 
 // isAlive reports whether the holder of granted work counts as alive. Forbid needs more evidence than the other
-// policies before it ignores a run, because a mistake causes the overlap that the user has forbidden.
+// policies before it ignores a run, because a mistake causes the overlap that the user has forbidden. For a Leader job,
+// it counts the run until the run is lost.
 func (p *planner) isAlive(r *Round, w *Work) bool {
-	presence := p.presenceOf(r, w)
-	if j := p.chain.job(w.Job); presence == Suspect && j != nil {
-		return j.Concurrency == Forbid
+	j := p.chain.job(w.Job)
+	forbids := j != nil && j.Concurrency == Forbid
+	switch presence := p.presenceOf(r, w); presence {
+	case Suspect:
+		return forbids
+	case Silent:
+		return forbids && !j.PreferLeader
+	default:
+		return presence == Alive
 	}
-	return presence == Alive
 }
 
 // isRunning reports whether w is granted to this node, or to another node that is alive.

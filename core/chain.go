@@ -36,8 +36,8 @@ type Chain struct {
 	// MayHaveDelayed is set if this agent cannot know DelayedAfter, because no data persists across a restart.
 	MayHaveDelayed bool
 
-	// SingleNode says that no other node can take the jobs over. The jobs then behave as in cron: firings that
-	// were due before the agent started do not run, unless onMissed asks for it.
+	// SingleNode says that no other node can take the jobs over. Of several late firings, only the newest
+	// then starts, unless onMissed asks for more.
 	SingleNode bool
 	// FollowsClockBack means that firings continue from the new time after the clock was set back, even if
 	// they have already run. Cron does that for jobs without a fixed hour and minute.

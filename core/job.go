@@ -16,6 +16,7 @@ type Job struct {
 	HasParameters bool
 
 	Concurrency         Concurrency
+	PreferLeader        bool // a missed run is worse than an overlap, so Forbid does not wait for a silent node
 	OnMissed            OnMissed
 	Deadline            Time // startingDeadline: how late a firing may start; positive
 	MissedWithin        Time // how long a firing may wait for catch-up or a slot; 0 means no limit

@@ -11,11 +11,11 @@ const (
 	// agent.
 	Alive Presence = iota
 	// Suspect means that the holder is not responding, but that a busy link may be the cause. It differs from
-	// Silent only in that Forbid still counts the holder's runs.
+	// Silent only in that Forbid still counts the holder's runs of PreferLeader jobs.
 	Suspect
 	// Silent means that the holder has not responded for PresenceTracker.SilentAfter, which is 15 seconds in the
-	// agent. Its jobs may still be running. These runs keep their slots and block the steps that depend on them,
-	// but the concurrency policies ignore them.
+	// agent. Its jobs may still be running. These runs keep their slots and block the steps that depend on them.
+	// Of the concurrency policies, only Forbid counts them, and only for a Leader job.
 	Silent
 	// Gone means that the holder's node was removed, has lost its disk, or has been silent for a day. Its runs
 	// are lost.

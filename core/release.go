@@ -10,11 +10,12 @@ import (
 // the fault lasts. The node therefore gives up such claims in the history, which spreads through any voter, and the
 // other nodes remove them from the states. recorded_end.go does the same with the record of a run.
 
-// Release is a node's statement that it has given up its claims to a run. Its JSON field names are stored.
+// Release says that a holder's claims to a run are given up. Its JSON field names are stored.
 type Release struct {
 	Run
 	Holder Holder
 	// Result is set if the run is over, but has left no record that proves its end. The Release then covers all claims.
+	// The holder sets it, except for Lost, which means that a user has given up the run of a silent holder.
 	Result Result `json:",omitempty"`
 	// Otherwise the holder has not used, and will never use, its grants up to this token and its tickets up to this
 	// Ticket.Due. It may still claim the run again, with higher values.
@@ -43,6 +44,8 @@ func (r Release) voids(t Ticket) bool { return r.Result != 0 || t.Due != 0 && t.
 // work is not granted again, so that the history cannot cause a second start.
 func (p *planner) acceptRelease(r *Round, w *Work) {
 	switch release := p.in.Facts[w.Job].releaseOf(p.chain.run(r, w), w.Holder); {
+	case release.Result == Lost:
+		p.endRunOfGoneHolder(r, w)
 	case release.Result != 0:
 		w.Finish(release.Result, p.in.Now)
 	case release.Token == 0 || w.Token > release.Token:

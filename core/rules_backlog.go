@@ -106,16 +106,17 @@ func dropJumpedOver(b trimmer) {
 	b.drop(Span{first, min(jump.Last, b.pastDeadline())}, missed(ClockJump))
 }
 
-// dropDueWhileDown implements "onMissed: skip" for the time before this agent started. In a cluster, a firing still
-// starts within its deadline.
+// dropDueWhileDown implements "onMissed: skip" for the time before this agent started. A firing still starts within
+// its deadline. On a single node, only the newest firing does.
 func dropDueWhileDown(b trimmer) {
-	switch {
-	case b.policy.queues():
-	case b.chain.SingleNode:
-		b.dropUpTo(b.downUntil(), missed(Down))
-	default:
-		b.dropUpTo(min(b.downUntil(), b.pastDeadline()), missed(Down))
+	if b.policy.queues() {
+		return
 	}
+	last := b.pastDeadline()
+	if b.chain.SingleNode {
+		last = max(last, b.state.Backlog.newest()-1)
+	}
+	b.dropUpTo(min(b.downUntil(), last), missed(Down))
 }
 
 // dropAllButNewestOnSingleNode implements "an agent that was frozen or suspended starts only the newest

@@ -177,7 +177,8 @@ func wasDueWhileDown(c *candidate) verdict {
 		return undecided
 	}
 	mayWait := c.job.queues() || !c.work.isScheduled() || c.work.Replacing
-	if !mayWait && c.chain.firstJobsQueueDifferently() {
+	isTooOld := deadlineHasPassed(c) != undecided || c.hasNewerFiring(c.round)
+	if !mayWait && isTooOld && c.chain.firstJobsQueueDifferently() {
 		return missed(Down)
 	}
 	return undecided
@@ -253,7 +254,7 @@ func jobFailedLastTime(c *candidate) verdict {
 	return undecided
 }
 
-// forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job runs on a node that is alive,
+// forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job counts as running,
 // or waits for a slot. A past firing does not count; see waitsForPastFiring.
 func forbidOverlap(c *candidate) verdict {
 	if c.job.Concurrency != Forbid || c.work.Kind == CatchUp || waitsForDelayedRun(c) {

@@ -149,7 +149,7 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 		case "onlyIfLastSucceeded":
 			j.OnlyIfLastSucceeded = true
 		case "preferLeader":
-			j.preferLeader = true
+			j.preferLeader, j.PreferLeader = true, true
 		case "final":
 			j.failsForGood = true
 		case "unkillable":

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -145,7 +146,7 @@ func rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
 		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),
 		Retry:        core.Retry{Maximum: j.Retry.Maximum, InitialDelay: ms(j.Retry.InitialDelay), MaximumDelay: ms(j.Retry.MaximumDelay), Multiplier: j.Retry.Multiplier, Jitter: j.Retry.Jitter},
 		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
-		ContactLimit: contactLimitOf(j, l),
+		ContactLimit: contactLimitOf(j, l), PreferLeader: j.ClusterPolicy == election.PreferLeader,
 	}
 	out.Sources, out.IsSource, out.HasParameters = j.Sources(), j.IsSource, len(j.Parameters) > 0
 	out.Retry.Polls = j.Poll != nil

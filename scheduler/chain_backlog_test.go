@@ -28,7 +28,7 @@ func afterOutage(t *testing.T, down time.Duration, jobs []*jobspec.Job, test fun
 func TestBacklogOfOneFirstJobHoldsUpNoOtherJob(t *testing.T) {
 	afterOutage(t, 16*time.Hour, unequalFirsts(t, everyMinute, onMissed(jobspec.MissedRunAll), concurrency(jobspec.Forbid)), func(h *harness) {
 		wait(3 * time.Minute)
-		equal(t, "a", h.firings("a"), []string{"16:01/1", "16:02/1", "16:03/1"})
+		equal(t, "a", h.firings("a"), []string{"16:00/1", "16:01/1", "16:02/1", "16:03/1"})
 		equal(t, "b", h.firings("b"), []string{"00:01/1", "00:02/1", "00:03/1"})
 		equal(t, "s", h.firings("s"), []string{"00:01/1", "00:02/1"})
 	})

@@ -398,14 +398,14 @@ func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 	}
 }
 
-func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
+func TestSilentNodeKeepsItsSlotsAndBlocksForbid(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
 		c.begin(testJob(t, "forbid", "1,3 0 * * *", leader, concurrency(jobspec.Forbid)), testJob(t, "limited", "1,3 0 * * *", leader, uses("db", 1)))
 		wait(2 * time.Minute)
 		c.cut(c.a)
 		wait(time.Hour)
-		c.ran("forbid", "a 00:01/1", "b 00:03/1")
+		c.ran("forbid", "a 00:01/1")
 		if s, _ := c.b.Job("limited"); s.Waiting != "waiting for a slot of limit db, in use by limited on a (unreachable)" || !slices.Equal(s.WaitsFor, []string{"a"}) {
 			t.Errorf("waiting: %q", s.Waiting)
 		}

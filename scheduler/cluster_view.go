@@ -45,9 +45,9 @@ const (
 	// suspectAfter is how long a node's runs still count as running after the node stops responding. It is long
 	// enough for an agent restart.
 	suspectAfter = 3 * time.Second
-	// silentAfter replaces suspectAfter for Forbid. It is long enough for a stalled link to reconnect.
+	// silentAfter replaces suspectAfter for a PreferLeader job with Forbid. It is long enough for a stalled link to reconnect.
 	silentAfter = 15 * time.Second
-	// goneAfter is how long the runs of a silent node keep their slots and block their chains.
+	// goneAfter is how long the runs of a silent node keep their slots, and block their chains and Leader jobs with Forbid.
 	goneAfter = jobspec.MaxLostAfter
 )
 

@@ -137,6 +137,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if slices.ContainsFunc(news, func(n history.Entry) bool { return n.Annotation != nil && n.Annotation.Kind == history.ReleaseKind }) {
+		d.endGivenUpRuns()
 		d.loop.ClusterChanged() // A released slot concerns other jobs too.
 		d.wakeLoop()
 	}

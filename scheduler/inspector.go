@@ -76,7 +76,7 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	job := &display.Job{
 		Definition: placeInRound(e.job), Replaces: e.job.ConcurrencyPolicy == jobspec.Replace, Queues: queuesFirings(e.job), Uses: e.job.Uses, Polls: e.job.Poll != nil,
 		Owner: *e.owner, MayGrant: e.role == core.Owner, AwaitsHistory: e.held, Pause: v.roles.pauseText(e.name),
-		RetriesElsewhere: e.job.RetriesElsewhere(),
+		RetriesElsewhere: e.job.RetriesElsewhere(), Excludes: e.job.WaitsForSilentRun(),
 	}
 	switch {
 	case e.job.IsStep():

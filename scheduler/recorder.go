@@ -72,10 +72,14 @@ func (s *recorder) publish(o core.Outcome) {
 func (s *recorder) release(releases []core.Release) {
 	for _, r := range releases {
 		s.log.Info("giving up a claim, because the cluster's store does not answer", "job", r.Job, "firing", timeOf(r.Firing), "attempt", r.Attempt)
-		data, _ := json.Marshal(r) // cannot fail for numbers and text
-		note := history.Annotation{Kind: history.ReleaseKind, Job: r.Job, Node: s.node(), At: s.now(), Data: data}
-		s.logHistoryError(&jobspec.Job{Name: r.Job}, s.history.AddAnnotation(note))
+		s.addRelease(r)
 	}
+}
+
+func (s *recorder) addRelease(r core.Release) {
+	data, _ := json.Marshal(r) // cannot fail for numbers and text
+	note := history.Annotation{Kind: history.ReleaseKind, Job: r.Job, Node: s.node(), At: s.now(), Data: data}
+	s.logHistoryError(&jobspec.Job{Name: r.Job}, s.history.AddAnnotation(note))
 }
 
 // miss records and reports missed firings that will not appear as missed in any state's outbox.

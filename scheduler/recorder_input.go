@@ -19,6 +19,7 @@ func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
 		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.nodeFilter(e.lastJob)),
 		HolderNode: s.roles.nodeOf(o.Holder), HolderAnswers: s.roles.heard[o.Holder] != "",
 	}
+	in.GivenUpByUser = o.Cause == core.NoTrace && s.roles.wasGivenUp(o.Run, o.Holder)
 	if in.WasGivenUp() && o.Firing == 0 {
 		in.Known.Attempt = outcome.StartWithoutFiring(s.history, o)
 	}

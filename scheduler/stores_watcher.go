@@ -37,6 +37,7 @@ func (w watcher) Observe(key string, value []byte) {
 		w.setStateError(key, err)
 		w.leaseToken = max(w.leaseToken, state.Token)
 		w.observed(key, &state)
+		w.mu.announce() // GiveUp may be waiting.
 	})
 }
 

@@ -29,8 +29,9 @@ type Definition struct {
 	Retry             jobspec.Retry
 
 	// These are set only for Leader jobs.
-	HasLostAfter bool
-	HoldsSlots   bool
+	HasLostAfter      bool
+	HoldsSlots        bool
+	WaitsForSilentRun bool
 }
 
 // DefinitionOf returns the Definition of a job.
@@ -42,6 +43,7 @@ func DefinitionOf(job *jobspec.Job) Definition {
 		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && job.UsesSharedLimits(),
+		WaitsForSilentRun: job.WaitsForSilentRun(),
 	}
 }
 

@@ -107,16 +107,27 @@ func (s subject) interrupted() (found []condition) {
 		if willBeGivenUp || s.hasLostAfter() && (s.NoQuorum || wasGivenUp) {
 			f.retryAhead = scheduler.RetryFollowsInterruption(s.Definition.Retry, run.Trigger, run.Attempt)
 		}
-		if blocksOthers := s.Chained || s.Definition.HoldsSlots; blocksOthers && !s.hasLostAfter() {
-			f.Advice = lostAfterAdvice + f.Advice
+		if s.Definition.WaitsForSilentRun && !s.PerHost && !wasGivenUp {
+			f.Detail += "; Forbid skips the job's firings meanwhile"
+		}
+		if blocksWork := s.Chained || s.Definition.HoldsSlots || s.Definition.WaitsForSilentRun; blocksWork && !s.hasLostAfter() {
+			s.adviseOnSilentRun(&f)
 		}
 		found = append(found, f)
 	}
 	return found
 }
 
-// lostAfterAdvice precedes the advice about a silent node whose run blocks other work.
-const lostAfterAdvice = "A Leader job with lostAfter releases its chain and its slots automatically. "
+// adviseOnSilentRun changes the advice about a silent node whose run blocks other work, if no lostAfter will end that run.
+func (s subject) adviseOnSilentRun(f *condition) {
+	const suggestion = "With lostAfter, a Leader job gives up such a run automatically. "
+	if s.NoQuorum || s.PerHost || !slices.Contains(s.GrantedTo, f.Node) {
+		f.Advice = suggestion + f.Advice
+		return
+	}
+	f.Advice = suggestion + "If you are sure that the run on " + f.Node + " has ended, give it up"
+	f.Command = commandLine("cancel", s.Name, "-lost")
+}
 
 func (p *Policy) hasLostAfter() bool {
 	return p.Definition.HasLostAfter && !p.PerHost

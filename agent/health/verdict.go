@@ -189,18 +189,22 @@ func (s subject) stranded() []condition {
 	if len(s.WaitsFor) == 0 {
 		return nil
 	}
-	detail := cmp.Or(s.Waiting, "its chain waits for a run on "+list(s.WaitsFor)+" (unreachable)")
+	waiter := "it"
+	if s.Chained {
+		waiter = "its chain"
+	}
+	detail := cmp.Or(s.Waiting, waiter+" waits for a run on "+list(s.WaitsFor)+" (unreachable)")
 	if len(s.Overdue) > 0 {
 		detail = "exceeded its " + list(s.Overdue) + "; " + detail
 	}
-	advice, command := s.Membership.ifGone(s.WaitsFor[0])
-	if !s.hasLostAfter() {
-		advice = lostAfterAdvice + advice
-	}
-	return []condition{{inhibited: len(s.Interrupted) > 0, Condition: api.Condition{
+	f := condition{inhibited: len(s.Interrupted) > 0, Condition: api.Condition{
 		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
-		Advice: advice, Command: command,
-	}}}
+	}}
+	f.Advice, f.Command = s.Membership.ifGone(f.Node)
+	if !s.hasLostAfter() {
+		s.adviseOnSilentRun(&f)
+	}
+	return []condition{f}
 }
 
 // overdue finds the exceeded limits of the job's sla.

@@ -243,6 +243,18 @@ func (h *controlRoutes) cancel(w response, r *http.Request) error {
 	return h.actions.respondEmpty(w, r, name, err)
 }
 
+func (h *controlRoutes) giveUp(w response, r *http.Request) error {
+	name := jobName(r)
+	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Detail: "runs on nodes that do not answer"}
+	nodes, err := h.dispatcher.GiveUp(r.Context(), name)
+	h.actions.keep(r, action, jobError(name, err))
+	if err != nil {
+		return jobError(name, err)
+	}
+	h.actions.logRequest(r, name)
+	return w.json(append([]string{}, nodes...))
+}
+
 func (h *controlRoutes) cancelRetries(w response, r *http.Request) error {
 	name := jobName(r)
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Detail: "pending retries"}

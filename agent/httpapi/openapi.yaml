@@ -1213,6 +1213,25 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /jobs/{name}/lost/cancel:
+    parameters: [{$ref: "#/components/parameters/JobName"}]
+    post:
+      operationId: cancelLost
+      tags: [jobs]
+      summary: Give up the runs of a job on nodes that do not answer.
+      description: Any node that reaches a majority accepts it.
+      responses:
+        "200":
+          description: The node of each run that now counts as lost. The list is empty if there was no such run.
+          content:
+            application/json: {schema: {type: array, items: {type: string}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /jobs/{name}/retries/cancel:
     parameters: [{$ref: "#/components/parameters/JobName"}]
     post:

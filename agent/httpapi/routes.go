@@ -70,6 +70,7 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: control.taskDecision, scope: scopeApprove, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: known.notRemote(withJob(known, control.testReports))},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: control.cancel},
+		{method: http.MethodPost, pattern: "/jobs/{name}/lost/cancel", handler: known.notRemote(control.giveUp)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: known.notRemote(control.cancelRetries)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},

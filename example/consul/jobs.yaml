@@ -9,6 +9,7 @@ jobs:
     command: echo "invoices sent by $YACRON2_NODE with token $YACRON2_FENCING_TOKEN"
     clusterPolicy: Leader
     concurrencyPolicy: Forbid
+    lostAfter: 1m # Forbid stops waiting for a run on a dead node
 
   - name: renew
     schedule: "@every 5s"

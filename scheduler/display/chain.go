@@ -74,6 +74,7 @@ func (d *Definition) isStep() bool { return len(d.After) > 0 }
 type Job struct {
 	Definition
 	Replaces bool // its concurrencyPolicy is Replace
+	Excludes bool // it is a Leader job with Forbid, so it waits for its run on a silent node
 	Queues   bool // its firings can wait beyond their deadline
 	Polls    bool
 	Uses     []history.Limit

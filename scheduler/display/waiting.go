@@ -200,7 +200,7 @@ func (c *Chain) obstacleInOtherRound(j *Job, w *core.Work) string {
 		case j.isStep():
 			state := c.Step(j.Name, round.Firing.UTC()).State
 			return fmt.Sprintf("its round of %s is %s on node %s", timeText(round.Firing), state, holder.Name)
-		case holder.Alive:
+		case holder.Alive, j.Excludes:
 			return "the job is still running on " + holder.Name
 		}
 	}
@@ -220,12 +220,12 @@ func (c *Chain) obstacleInCluster(j *Job) string {
 	return ""
 }
 
-// Stranded returns the unreachable nodes whose runs hold up a job: its own in a chain, and those with a slot that it
-// waits for.
+// Stranded returns the unreachable nodes whose runs hold up a job: its own in a chain or with Forbid, and those with
+// a slot that it waits for.
 func (c *Chain) Stranded(job string) (nodes []string) {
 	var holders []core.Holder
 	for _, round := range c.State.Rounds {
-		if w := round.Of(job); w != nil && w.Phase == core.Granted && len(round.Work) > 1 {
+		if w := round.Of(job); w != nil && w.Phase == core.Granted && (len(round.Work) > 1 || c.job(job).Excludes) {
 			holders = append(holders, w.Holder)
 		}
 	}

@@ -145,3 +145,8 @@ func (j *Job) WithoutKeptOutput(result run.Result) run.Result {
 	}
 	return result
 }
+
+// WaitsForSilentRun reports whether the job's run on a node that does not answer keeps the job from starting again.
+func (j *Job) WaitsForSilentRun() bool {
+	return j.ConcurrencyPolicy == Forbid && j.ClusterPolicy == election.Leader
+}

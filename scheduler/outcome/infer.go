@@ -60,9 +60,9 @@ func (in *Input) markIfPoll(run *history.Run) {
 	}
 }
 
-// WasGivenUp reports whether the outcome is the loss of another node's run after lostAfter.
+// WasGivenUp reports whether the outcome is the loss of another node's run after lostAfter, or on request.
 func (in *Input) WasGivenUp() bool {
-	return in.Cause == core.NoTrace && in.Job.HasLostAfter && !in.wasHeldHere()
+	return in.Cause == core.NoTrace && (in.Job.HasLostAfter || in.GivenUpByUser) && !in.wasHeldHere()
 }
 
 // ownNodeHasRecordedEnd reports whether the run's own node has recorded and reported the end of the run. A record
@@ -109,6 +109,8 @@ func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason str
 		return history.Lost, FencedReason(in.lane() == core.Local)
 	case run.StartedAt.IsZero():
 		return history.Lost, "it was granted to node " + cmp.Or(run.Node, "unknown") + ", and there is no record of a start"
+	case in.GivenUpByUser:
+		return history.Lost, "a user gave it up while its node did not answer"
 	case in.WasGivenUp() && !in.NodeAnswers:
 		return history.Lost, "its node has not answered for longer than lostAfter"
 	case run.Node != in.Agent.Node && !in.NodeAnswers:

@@ -19,6 +19,8 @@ type Input struct {
 	// HolderAnswers is set if the agent that received the grant is reachable. NodeAnswers is set if any agent with
 	// the same node name is reachable.
 	HolderAnswers, NodeAnswers bool
+	// GivenUpByUser is set if the run is lost because of "cancel -lost".
+	GivenUpByUser bool
 
 	// NewID is the ID to use if a new run record is created.
 	NewID string

@@ -68,6 +68,11 @@ var adviceCases = []adviceCase{
 		return func() { f.victim.writeText("url", "http://"+webhook) }
 	}, "report test"},
 	{"interrupted", "voter confined lease", api.CodeInterrupted, loseVictim, "cluster remove a"},
+	{"interrupted-forbid", "voter confined lease", api.CodeInterrupted, func(f *fleet) func() {
+		f.defineOnVictim(object{"schedule": everyMinute, "concurrencyPolicy": "Forbid", "command": lastsAnHour})
+		sleep(70 * time.Second)
+		return loseVictim(f)
+	}, "yacron2 cancel j -lost"},
 	{"member-missing", "voter worker lease", api.CodeMemberMissing, loseVictim, "cluster remove a"},
 	{"static-peers", "static", api.CodeMemberMissing, func(f *fleet) func() {
 		f.powerOff()

@@ -86,7 +86,7 @@ func parseSetup(name string) (setup, error) {
 		case option == "burst":
 			s.burst = true
 		case option == "upgrade":
-			s.upgrade = true
+			s.upgrade, s.Upgrades = true, true
 		case option == "packets" && s.gossip():
 			s.packets = true
 			s.Failover = 12 * time.Second // TCP retransmits later and later

@@ -321,8 +321,12 @@ func (w *world) checkOverlap(p *process, j *job) {
 			return o.Job == p.Job && (j.Concurrency == core.Forbid || q == nil || q.Job != j.Name || o.holder == p.holder)
 		}
 		counted := Time(suspectAfter)
-		if j.Concurrency == core.Forbid {
+		switch {
+		case j.Concurrency != core.Forbid:
+		case j.PreferLeader:
 			counted = silentAfter
+		default:
+			counted = goneAfter
 		}
 		w.check(others(counted, excludes) == 0, "overlap", p.Run)
 	}

@@ -24,7 +24,7 @@ var delayed = []chain{
 }
 
 func delayedChain(name string, policy core.Concurrency) chain {
-	rules := core.Job{Name: name, Deadline: delayedDeadline, Concurrency: policy}
+	rules := core.Job{Name: name, Deadline: delayedDeadline, Concurrency: policy, PreferLeader: true}
 	return periodic(delayedPeriod, &job{Job: rules, lasts: 200, preferLeader: true})
 }
 

@@ -11,7 +11,7 @@ import (
 var preferred = []chain{
 	periodic(4000, &job{Job: core.Job{Name: "poll", Deadline: deadline}, lasts: 100, preferLeader: true}),
 	periodic(12_000, &job{
-		Job:   core.Job{Name: "insist", Deadline: deadline, Concurrency: core.Forbid, Retry: core.Retry{Maximum: 2, InitialDelay: 2500, MaximumDelay: 2500, Multiplier: 1}},
+		Job:   core.Job{Name: "insist", PreferLeader: true, Deadline: deadline, Concurrency: core.Forbid, Retry: core.Retry{Maximum: 2, InitialDelay: 2500, MaximumDelay: 2500, Multiplier: 1}},
 		lasts: 800, fails: 2, preferLeader: true,
 	}),
 }

@@ -3,6 +3,7 @@ include: [_common.yaml]
 defaults:
   clusterPolicy: Leader
   concurrencyPolicy: Forbid
+  lostAfter: 5m # Forbid stops waiting for a run on a dead node
   startingDeadline: 60
 
 jobs:

@@ -125,17 +125,25 @@ func (e *Evidence) pastDeadline(j Job, r Run) bool {
 	return r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall))
 }
 
-// overlaps calls found for each run that started during an older one. It does not count runs on a node that cannot be reached.
+// overlaps calls found for each run that started during an older one. It counts the runs on a node that cannot be
+// reached only if the cluster must wait for them.
 func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
 	runs := e.runsOf(j.Name)
 	for i, r := range runs {
 		for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
-			isExcused := e.mayBeUnheard(old, r) || e.startedTogetherWithoutMajority(old, r)
+			isExcused := e.mayBeUnheard(old, r) && !e.mustWaitFor(j, old, r) || e.startedTogetherWithoutMajority(old, r)
 			if old.Node == r.Node || !isExcused {
 				found(old, r)
 			}
 		}
 	}
+}
+
+// mustWaitFor reports whether r had to wait for an older run even if that run's node was silent. Manual runs may have started
+// without a majority, and a lost disk may have lost the grant.
+func (e *Evidence) mustWaitFor(j Job, old, r Run) bool {
+	areScheduled := !e.manual(old) && !e.manual(r)
+	return j.Forbid && j.Policy == Leader && areScheduled && !e.Setup.Upgrades && !e.Setup.Volatile && !e.unsettled(anyNode, old.Start, r.Start, Wipe)
 }
 
 // startedTogetherWithoutMajority reports whether a manual run and a second run may have started before either node could
