@@ -50,7 +50,7 @@ var mayImport = map[string][]string{
 	"agent/metrics":     {"agent/health", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/lists", "internal/timing", "internal/clip"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule"},
-	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
+	"agent/alarm":       {"agent/health", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
 	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},

@@ -24,6 +24,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testutil.Parallel(8)
+	testutil.HideSendmail()
 	goleak.VerifyTestMain(m)
 }
 

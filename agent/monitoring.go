@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -121,7 +122,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 		Problems:       func(ctx context.Context) health.List { return c.inspector().PolledProblems(ctx) },
 		Silenced:       func(p *health.Problem) bool { return c.inspector().IsSilenced(p) },
 		ReportProblems: reports.Problems,
-		ProblemSenders: func() map[string]time.Time { return c.replicator().ProblemSenders() },
+		ProblemSenders: func() map[string]history.Seen { return c.replicator().ProblemSenders() },
 		SenderChanged:  func() { c.replicator().SeenChanged() },
 	})
 }
@@ -158,6 +159,7 @@ func alarmSettings(cfg *config.Config) alarm.Settings {
 	s := alarm.Settings{
 		Jobs: followedJobs(cfg), Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 		BeatsNeedDelivery: cfg.Heartbeat != nil && cfg.Heartbeat.RequireDelivery,
+		AlertsOff:         cfg.AlertsOff,
 	}
 	if cfg.OnProblem != nil && !cfg.Confined {
 		s.Problems = notifier.ProblemSettings(cfg)

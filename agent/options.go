@@ -161,6 +161,7 @@ func (b *base) reloadSources(members *roster.Node) config.Sources {
 
 // devConfig is the configuration of -dev: one in-memory node with sample jobs.
 const devConfig = `
+onProblem: {}
 web:
   listen: http://127.0.0.1:8080
 ` + DevJobs

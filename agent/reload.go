@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Trigger is the reason for reading the configuration.
@@ -102,7 +103,7 @@ func (a *Agent) fileMatters(path string) bool {
 }
 
 // reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a failed
-// reload, whose cause may lie outside the files. It reloads, too, if a job's account has changed or
+// reload, whose cause may lie outside the files. It reloads, too, if a job's account, the presence of sendmail or
 // the status of a former cluster has changed.
 func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	a.change.Lock()
@@ -116,12 +117,14 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
-		due = due || failed || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
+		due = due || failed || sendmailChanged(cfg) || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
 	}
 	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
 	}
 }
+
+func sendmailChanged(cfg *config.Config) bool { return cfg.HasSendmail != report.HasSendmail() }
 
 // accountsChanged checks twice, because a name service that is restarting says that no account exists.
 func accountsChanged(ctx context.Context, cfg *config.Config) bool {

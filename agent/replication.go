@@ -55,7 +55,9 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Removed:      func(node string) bool { return scheduler.GivenUp(c.view(), node) },
 		GivenUpAfter: func(run *history.Run) time.Duration { return c.dispatcher.GivenUpAfter(run) },
 		Seen: func() *history.Seen {
-			return &history.Seen{Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince()}
+			seen := c.alarms.Offer()
+			seen.Volatile = !b.durable()
+			return &seen
 		},
 		Paused: func(news []history.ClusterPause) {
 			c.dispatcher.PausesChanged()

@@ -144,6 +144,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		Certificates: a.diagnosis.certificates,
 		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },
 		Undelivered:  a.reports.Reporter.Undelivered,
+		WhyNoAlerts:  a.alarms.WhyNoAlerts,
 	}
 }
 

@@ -14,6 +14,8 @@ type Node struct {
 	TooManyHostJobs bool `json:"too_many_host_jobs,omitempty"`
 	// Unfolded says that the agent has onProblem, but not onProblem.fold.
 	Unfolded bool `json:"unfolded,omitempty"`
+	// NoAlerts says why problems are not sent to anyone. It is empty if a node sends them, and on a confined worker.
+	NoAlerts string `json:"no_alerts,omitempty"`
 	// Undelivered lists the newest undelivered report of each receiver. An entry is removed after a successful
 	// delivery, after a day, or when the agent restarts.
 	Undelivered []Undelivered `json:"undelivered,omitempty"`

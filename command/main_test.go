@@ -17,6 +17,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/yacron2/yacron2/test/lib/testutil"
+
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
@@ -35,6 +37,7 @@ func TestMain(m *testing.M) {
 		env.StateDir = "" // Tests must not write to the state directory of the machine.
 		os.Exit(Run(os.Args[1:], env))
 	}
+	testutil.HideSendmail()
 	goleak.VerifyTestMain(m)
 }
 

@@ -29,7 +29,7 @@ receivers, 2 invalid usage.`)
 		case len(answers) > 0:
 			return failedIf(slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered }))
 		case c.job == "":
-			return failf("onProblem is not set").withHint("add onProblem to the agent's configuration and run `yacron2 reload`, or name a job to test its hooks")
+			return failf("onProblem has no receivers").withHint("add a receiver under onProblem in the agent's configuration and run `yacron2 reload`, or name a job to test its hooks")
 		}
 		return failf("%s has no report receivers of its own", c.job).
 			withHint("the setting onProblem reports on all jobs and crontab entries; to test it: yacron2 report test")

@@ -32,7 +32,7 @@ func TestReportTest(t *testing.T) {
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
 	run(t, env, "report", "test").expect(t, exitOK, []string{"onProblem  slack     delivered  200 OK (sent by b)\n"}, []string{"a was not tested"})
-	run(t, env, "report", "test", "-node=c").expect(t, exitFailed, nil, []string{"onProblem is not set"})
+	run(t, env, "report", "test", "-node=c").expect(t, exitFailed, nil, []string{"onProblem has no receivers"})
 	run(t, env, "report", "test", "good").expect(t, exitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
 	run(t, env, "report", "test", "backup").expect(t, exitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
 	run(t, env, "report", "test", "-format=json", "backup").expect(t, exitFailed, []string{`"delivered": false`}, nil)

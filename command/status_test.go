@@ -71,6 +71,7 @@ func TestStatus(t *testing.T) {
 			c.Peers[0].CertificateExpires, c.Peers[0].CertificateRenewAt = inDays(7), inDays(4)
 		}), exitOK, "All is well."},
 		{"/node", api.Node{LogBlocked: true}, exitTrouble, "output is blocked"},
+		{"/node", api.Node{NoAlerts: "set onProblem"}, exitOK, "alerts reach nobody: set onProblem"},
 		{"/node", api.Node{TooManyHostJobs: true}, exitTrouble, "more than 100,000 jobs"},
 		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
 	} {

@@ -25,7 +25,8 @@
 // Only some nodes may have onProblem, so those nodes choose their own sender; see [Watcher.ProblemSender]. Messages stay
 // in the records until the receivers have accepted them, and the other nodes take over the messages that the sender
 // cannot deliver. Each [Route] has its own record of a problem, so the routes are notified independently. fold.go
-// combines the problems of several hosts into one alert.
+// combines the problems of several hosts into one alert. If no member has onProblem, the voters that have sendmail take
+// its place in the same way; see default_mail.go.
 //
 // # Nodes that disagree
 //

@@ -10,7 +10,7 @@ import (
 
 // flush implements [Watcher.Flush].
 func (w *problemWatcher) flush(ctx context.Context) bool {
-	if !w.isEnabled() || w.began.IsZero() || w.sender() != "" {
+	if !w.isEnabled() || w.began.IsZero() || w.sender() != "" || w.defaultMailStandsBy() {
 		return false
 	}
 	notifications := w.finalNotifications(w.cfg.Problems(ctx), time.Now())

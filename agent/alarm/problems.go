@@ -27,17 +27,23 @@ type ProblemSettings struct {
 	HoldBack    time.Duration // how long a problem that has returned must be gone before its recovery is sent
 	Fold        bool          // the same problem of several hosts is one alert
 	Routes      []Route
+
+	// IsDefault is set for the default mail, which omits what hooks report. HasOnTrouble says whether that includes the
+	// problems of the cluster.
+	IsDefault, HasOnTrouble bool
 }
 
 // sends reports whether a problem should trigger a notification.
 func (s *ProblemSettings) sends(p *health.Problem) bool {
-	return !p.Quiet() && !matchesAny(s.Except, p.Job)
+	isRepeated := s.IsDefault && (p.ReportedByHook || s.HasOnTrouble && p.IsCheckOfOnTrouble())
+	return !p.Quiet() && !isRepeated && !matchesAny(s.Except, p.Job)
 }
 
 // problemWatcher sends onProblem. It is safe for concurrent use.
 type problemWatcher struct {
-	seed       maphash.Seed
-	sendsSince atomic.Pointer[time.Time] // see Watcher.SendsProblemsSince
+	seed      maphash.Seed
+	offer     atomic.Pointer[offer] // nil: this process does not send problems
+	alertsOff atomic.Bool           // see Settings.AlertsOff
 
 	mu sync.Mutex // guards the fields below, and changes to the records of onProblem
 	author
@@ -80,7 +86,7 @@ func newProblemWatcher(p *process) *problemWatcher {
 
 // apply replaces the settings, which are nil if this node has no onProblem.
 func (w *problemWatcher) apply(s *ProblemSettings) {
-	w.offerToSend(s != nil)
+	w.offerToSend(s)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.settings = s

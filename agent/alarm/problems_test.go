@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // problemWorld is a world of three nodes that all see the same list of problems.
@@ -34,12 +35,10 @@ func newProblemWorld(t *testing.T, senders string, s ProblemSettings) *problemWo
 }
 
 func (w *problemWorld) enable(m *member) {
-	m.watcher.cfg.ProblemSenders = func() map[string]time.Time {
-		senders := make(map[string]time.Time)
+	m.watcher.cfg.ProblemSenders = func() map[string]history.Seen {
+		senders := make(map[string]history.Seen)
 		for _, other := range w.nodes {
-			if since := other.watcher.SendsProblemsSince(); !since.IsZero() {
-				senders[other.name()] = since
-			}
+			senders[other.name()] = other.watcher.Offer()
 		}
 		return senders
 	}
@@ -67,7 +66,7 @@ func (w *problemWorld) enable(m *member) {
 	}
 	m.watcher.cfg.Silenced = func(*health.Problem) bool { return w.silenced }
 	m.watcher.cfg.SenderChanged = func() {}
-	m.watcher.problems.sendsSince.Store(new(w.now))
+	m.watcher.problems.offer.Store(&offer{w.now, w.onProblem.IsDefault})
 	m.watcher.Apply(Settings{Problems: &w.onProblem})
 }
 

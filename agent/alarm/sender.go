@@ -7,12 +7,19 @@ import (
 
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// candidate is a running node that has onProblem.
+// offer is the readiness of a process to send problems.
+type offer struct {
+	since     time.Time
+	isDefault bool // as in ProblemSettings
+}
+
+// candidate is a running node that has made an offer.
 type candidate struct {
 	Member
-	since time.Time // see Watcher.SendsProblemsSince
+	since time.Time // of the offer
 }
 
 // rank orders the candidates by how complete their information is. Voters with a majority come first, with rank 0.
@@ -42,18 +49,30 @@ func (w *problemWatcher) sender() string {
 	return ""
 }
 
-// senders returns the reachable nodes that have onProblem, in the order in which they try to deliver a message.
+// senders returns the reachable nodes that send problems, in the order in which they try to deliver a message.
 func (w *problemWatcher) senders() []string {
+	configured := w.orderedSenders(func(s history.Seen) time.Time { return s.SendsProblems })
+	if len(configured) > 0 {
+		return configured
+	}
+	if _, section := w.findSection(); section != "" {
+		return nil
+	}
+	return w.orderedSenders(func(s history.Seen) time.Time { return s.MailsProblems })
+}
+
+// orderedSenders returns the reachable nodes for whose offers offeredSince is not zero.
+func (w *problemWatcher) orderedSenders(offeredSince func(history.Seen) time.Time) []string {
 	role := w.cfg.Role()
 	var candidates []candidate
-	if since := w.offeredSince(); !since.IsZero() {
+	if since := offeredSince(w.ownOffer()); !since.IsZero() {
 		self := Member{Name: w.cfg.Node(), Majority: role.Majority, Worker: role.Worker, Stopping: role.view.WrongClock()}
 		candidates = append(candidates, candidate{self, since})
 	}
 	others := w.cfg.ProblemSenders()
 	for _, m := range role.Members {
-		since, hasOffered := others[m.Name]
-		isEligible := hasOffered && !m.Stopping && !m.Confined
+		since := offeredSince(others[m.Name])
+		isEligible := !since.IsZero() && !m.Stopping && !m.Confined
 		if isEligible && w.answers(m) {
 			candidates = append(candidates, candidate{m, since})
 		}
@@ -62,23 +81,28 @@ func (w *problemWatcher) senders() []string {
 	return lists.Map(candidates, func(c candidate) string { return c.Name })
 }
 
-// offeredSince implements [Watcher.SendsProblemsSince].
-func (w *problemWatcher) offeredSince() time.Time {
-	if since := w.sendsSince.Load(); since != nil {
-		return *since
+// ownOffer implements [Watcher.Offer].
+func (w *problemWatcher) ownOffer() history.Seen {
+	switch o := w.offer.Load(); {
+	case o == nil:
+		return history.Seen{}
+	case o.isDefault:
+		return history.Seen{MailsProblems: o.since}
+	default:
+		return history.Seen{SendsProblems: o.since}
 	}
-	return time.Time{}
 }
 
-// offerToSend tells the other nodes whether this one can send onProblem, if that has changed.
-func (w *problemWatcher) offerToSend(can bool) {
-	var changed bool
-	if can {
-		changed = w.sendsSince.CompareAndSwap(nil, new(time.Now().UTC()))
-	} else {
-		changed = w.sendsSince.Swap(nil) != nil
+// offerToSend tells the other nodes whether this one can send problems, if that has changed. s is nil if it cannot.
+func (w *problemWatcher) offerToSend(s *ProblemSettings) {
+	var next *offer
+	if s != nil {
+		if old := w.offer.Load(); old != nil && old.isDefault == s.IsDefault {
+			return
+		}
+		next = &offer{time.Now().UTC(), s.IsDefault}
 	}
-	if changed {
+	if w.offer.Swap(next) != next {
 		w.cfg.SenderChanged()
 	}
 }
@@ -86,10 +110,11 @@ func (w *problemWatcher) offerToSend(can bool) {
 // yieldSending renews this node's offer, which moves it behind all other senders of its rank.
 func (w *problemWatcher) yieldSending(now time.Time) {
 	latest := now.UTC()
-	for _, since := range w.cfg.ProblemSenders() {
+	for _, other := range w.cfg.ProblemSenders() {
+		since := timing.Later(other.SendsProblems, other.MailsProblems)
 		latest = timing.Later(latest, since.Add(time.Millisecond)) // the clocks may differ
 	}
-	if old := w.sendsSince.Load(); old != nil && w.sendsSince.CompareAndSwap(old, &latest) {
+	if old := w.offer.Load(); old != nil && w.offer.CompareAndSwap(old, &offer{latest, old.isDefault}) {
 		w.cfg.SenderChanged()
 	}
 }

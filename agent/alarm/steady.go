@@ -37,12 +37,12 @@ func (w *problemWatcher) inputsOf(list health.List, position int) inputs {
 		position: position, majority: w.role.Majority, clockSet: w.cfg.Clock.LastSet(),
 	}
 	type relevant struct {
-		key, group      string
-		quiet, silenced bool
+		key, group                      string
+		quiet, silenced, reportedByHook bool
 	}
 	for i := range list.Problems {
 		p := &list.Problems[i]
-		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Group, p.Quiet(), p.Silenced})
+		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Group, p.Quiet(), p.Silenced, p.ReportedByHook})
 	}
 	return in
 }

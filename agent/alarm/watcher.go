@@ -55,9 +55,9 @@ type Config struct {
 	Silenced func(*health.Problem) bool
 	// ReportProblems sends the messages of onProblem without blocking.
 	ReportProblems func([]Notification)
-	// ProblemSenders returns the result of SendsProblemsSince on the other nodes that have onProblem, by name.
-	ProblemSenders func() map[string]time.Time
-	// SenderChanged is called after the result of SendsProblemsSince has changed on this node.
+	// ProblemSenders returns the result of Offer on the other nodes that can send problems, by name.
+	ProblemSenders func() map[string]history.Seen
+	// SenderChanged is called after the result of Offer has changed on this node.
 	SenderChanged func()
 }
 
@@ -70,7 +70,9 @@ type Settings struct {
 	// BeatsNeedDelivery withholds the heartbeat while an open problem has not reached any receiver.
 	BeatsNeedDelivery bool
 
-	Problems *ProblemSettings // nil: this node has no onProblem
+	Problems *ProblemSettings // nil: this node cannot send problems
+	// AlertsOff is set if this node's onProblem section has no receivers, which turns off the default mail of all nodes.
+	AlertsOff bool
 }
 
 // process is all that the parts of a Watcher share. It does not change after Start, so it needs no lock.
@@ -112,12 +114,13 @@ func (w *Watcher) Stop(context.Context) error {
 		w.cancel()
 		w.done.Wait()
 	}
-	w.problems.offerToSend(false)
+	w.problems.offerToSend(nil)
 	return nil
 }
 
 // Apply replaces the settings.
 func (w *Watcher) Apply(s Settings) {
+	w.problems.alertsOff.Store(s.AlertsOff)
 	w.problems.apply(s.Problems)
 	w.hooks.apply(s)
 	notify.Send(w.wake)
@@ -129,12 +132,15 @@ func (w *Watcher) Late(job string) []string { return w.hooks.exceededLimits(job)
 // Checks returns the limits of all jobs that have any, by the name of the job.
 func (w *Watcher) Checks() map[string][]Check { return w.hooks.checks() }
 
-// ProblemSender returns the node that sends onProblem, which may be this one. The result is "" if no reachable node has
-// the setting.
+// ProblemSender returns the node that sends onProblem, which may be this one. The result is "" if no reachable node
+// sends problems.
 func (w *Watcher) ProblemSender() string { return w.problems.sender() }
 
-// SendsProblemsSince returns since when this process has offered to send onProblem, or zero if it lacks the setting.
-func (w *Watcher) SendsProblemsSince() time.Time { return w.problems.offeredSince() }
+// Offer returns since when this process has offered to send onProblem or the default mail. The other fields are zero.
+func (w *Watcher) Offer() history.Seen { return w.problems.ownOffer() }
+
+// WhyNoAlerts says why problems are not sent to anyone, and what to do. It returns "" if a node sends them.
+func (w *Watcher) WhyNoAlerts() string { return w.problems.whyNoAlerts() }
 
 // Flush sends the failures and missed firings that onProblem has not reported yet, without the usual delays, and
 // retries the undelivered messages. An agent whose records end with its process calls Flush after Stop, once its runs

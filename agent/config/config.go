@@ -47,6 +47,11 @@ type Config struct {
 	OnTrouble *report.Hooks // of the cluster; nil: no reports
 	OnProblem *OnProblem    // nil: no reports
 
+	// AlertsOff is set if there is an onProblem section without receivers.
+	AlertsOff bool
+	// HasSendmail says whether the machine had a sendmail program when the configuration was loaded.
+	HasSendmail bool
+
 	DataDir          string        // as configured; "" selects the default, unless InMemory is set
 	InMemory         bool          // the files ask for no data directory
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -35,6 +36,8 @@ type Host interface {
 	Glob(pattern string) []string
 	// CronRuns reports whether a cron daemon runs on the machine.
 	CronRuns() bool
+	// HasSendmail reports whether the machine has a sendmail program.
+	HasSendmail() bool
 	// KnowsZone reports whether the machine's own zone files have a zone; true if
 	// it has none at all.
 	KnowsZone(name string) bool
@@ -152,6 +155,9 @@ func programFromPS(pid int) string {
 	}
 	return strings.TrimSpace(path[len(path)-1])
 }
+
+// HasSendmail searches for the program.
+func (System) HasSendmail() bool { return report.HasSendmail() }
 
 // KnowsZone looks for a zone file.
 func (System) KnowsZone(name string) bool {

@@ -19,6 +19,7 @@ type testHost struct {
 	zone     string
 	zoneErr  error
 	hostname string
+	sendmail bool
 	files    map[string]string // of the system, by path
 }
 
@@ -68,6 +69,8 @@ func (h testHost) Glob(pattern string) []string {
 }
 
 func (h testHost) CronRuns() bool { return h.cron }
+
+func (h testHost) HasSendmail() bool { return h.sendmail }
 
 func (h testHost) KnowsZone(name string) bool { return name != "US/Eastern" }
 

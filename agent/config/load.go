@@ -213,12 +213,11 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
 	cfg.Heartbeat = receiver[Heartbeat](l.decoder, all, fileKeys, "heartbeat", nil)
-	cfg.OnProblem = readOnProblem(l.decoder, all.get("onProblem"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)
-	l.warnOfClusterReports(all)
+	l.readAlerts(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
 	l.jobs.read(jobs)
@@ -230,8 +229,9 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts(all))...)
-		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem != nil)
+		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem.IsConfigured())
 	}
+	cfg.markReportedEvents()
 	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -15,6 +16,40 @@ type OnProblem struct {
 	Except      []string      // patterns of job names
 	Fold        bool
 	Routes      []Route
+	// IsDefault is set if the files have no such section, so that problems are mailed to the agent's account.
+	IsDefault bool
+}
+
+// IsConfigured reports whether the files name receivers for problems. p may be nil.
+func (p *OnProblem) IsConfigured() bool { return p != nil && !p.IsDefault }
+
+// readAlerts reads onProblem, or sets its default. Workers have no default, because the voters cover their hosts. The
+// role has been read.
+func (l *loader) readAlerts(all *node) {
+	cfg := l.cfg
+	cfg.HasSendmail = l.host.HasSendmail()
+	if section := all.get("onProblem"); section != nil {
+		cfg.OnProblem = readOnProblem(l.decoder, section)
+		cfg.AlertsOff = cfg.OnProblem == nil
+	} else if cfg.HasSendmail && !cfg.Role.Worker && !cfg.Confined {
+		cfg.OnProblem = &OnProblem{Hooks: &report.Hooks{AccountMail: true}, Fold: true, IsDefault: true}
+	}
+	l.warnOfClusterReports(all)
+}
+
+// markReportedEvents sets Job.Reported. A shared job may run on a node without sendmail, so its cron mail does not count.
+func (c *Config) markReportedEvents() {
+	hasReceivers := func(h *report.Hooks) bool { return h != nil && h.CronMail == nil }
+	for _, j := range c.Jobs {
+		j.Reported = jobspec.Reported{
+			Failures: hasReceivers(j.OnFailure) || hasReceivers(j.OnPermanentFailure) || j.Healthchecks != nil,
+			Misses:   hasReceivers(j.OnMiss),
+			Limits:   hasReceivers(j.OnLate),
+		}
+		if h := j.OnFailure; h != nil && h.CronMail != nil && (j.Local || c.Cluster == nil) {
+			j.Reported.Output = c.HasSendmail || h.CronMail.Server != nil
+		}
+	}
 }
 
 // Heartbeat is the heartbeat section.
@@ -23,7 +58,7 @@ type Heartbeat struct {
 	RequireDelivery bool // withhold the heartbeat while onProblem cannot deliver an open problem
 }
 
-// readOnProblem reads the section, which may be nil. It returns nil if there are no receivers.
+// readOnProblem reads the section. It returns nil if there are no receivers.
 func readOnProblem(d *decoder, section *node) *OnProblem {
 	if !section.is(mapping) {
 		return nil
@@ -34,6 +69,7 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	switch {
 	case p.Hooks != nil:
 		return p
+	case len(section.entries) == 0: // the default mail is turned off on purpose
 	case d.errors > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
 		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".report",

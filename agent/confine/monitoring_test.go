@@ -41,7 +41,7 @@ func watchProblems(db *history.DB) *alarm.Watcher {
 		Role:           func() alarm.Role { return alarm.Role{Reports: true, Majority: true} },
 		Reaches:        func(string) bool { return true },
 		Silenced:       func(*health.Problem) bool { return false },
-		ProblemSenders: func() map[string]time.Time { return nil },
+		ProblemSenders: func() map[string]history.Seen { return nil },
 		Problems: func(context.Context) (list health.List) {
 			report, _ := hostjobs.ReportOf(db.Host("web1"))
 			list.Add(report.Confine("web1").Troubles...)

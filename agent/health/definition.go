@@ -27,6 +27,7 @@ type Definition struct {
 	ExecutionTimeout  time.Duration
 	SLA               jobspec.SLA
 	Retry             jobspec.Retry
+	Reported          jobspec.Reported
 
 	// These are set only for Leader jobs.
 	HasLostAfter      bool
@@ -42,6 +43,7 @@ func DefinitionOf(job *jobspec.Job) Definition {
 		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor, Polls: job.Poll != nil,
 		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
+		Reported:     job.Reported,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && job.UsesSharedLimits(),
 		WaitsForSilentRun: job.WaitsForSilentRun(),
 	}

@@ -46,6 +46,7 @@ func (s subject) failure(run *api.Run) condition {
 		Detail: failureText(run.Node, cause),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run),
 	}}
+	f.reported = s.hookReports(run)
 	s.adviseRepeat(&f.Condition, run)
 	waitsForNode := slices.Contains(s.StillGranted, run.ID)
 	if waitsForNode {

@@ -25,6 +25,9 @@ type Problem struct {
 	// worth a message, but status does not show it.
 	Past bool `json:"-"`
 
+	// ReportedByHook is set if a hook of the job or cron mail reports the same event.
+	ReportedByHook bool `json:"-"`
+
 	// These decide which silences cover the problem of a job.
 	PerHost bool     `json:"-"` // as in Policy
 	Hosts   []string `json:"-"` // several if the problems of different hosts have the same key
@@ -188,6 +191,7 @@ func (s subject) problemOf(f *condition) Problem {
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
 	p.RecordedLine = f.ErrorLine
+	p.ReportedByHook = s.isReportedByHook(f)
 	p.PerHost = s.PerHost
 	p.Hosts = []string{s.affectedHost(f.Node)}
 	switch {

@@ -24,9 +24,21 @@ type SelfReport struct {
 	NoRemoteStart bool         `json:"no_remote_start,omitempty"`
 	Planning      planningFlag `json:"planning"`
 
+	// OnProblem lets the other nodes hold back their default mail even while this node is down.
+	OnProblem Section `json:"on_problem,omitempty"`
+
 	// Outdated is set by the reader if the node should have repeated its problems by now.
 	Outdated bool `json:"-"`
 }
+
+// Section says what the onProblem section of a node contains. It is "" if the node has no such section.
+type Section string
+
+// The values of Section.
+const (
+	SectionWithReceivers Section = "receivers"
+	SectionEmpty         Section = "empty"
+)
 
 // JobReport is what a node knows about its own copy of a job.
 type JobReport struct {
@@ -171,7 +183,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		room -= len(data)
 		return true
 	}
-	short := SelfReport{Tags: r.Tags, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
+	short := SelfReport{Tags: r.Tags, OnProblem: r.OnProblem, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
 	omitted := false
 	for _, p := range r.Troubles {
 		if fits(p) {

@@ -31,6 +31,7 @@ type condition struct {
 
 	hidden     bool // it does not describe the job's present state, so it is not among the conditions
 	inhibited  bool // another problem already reports the cause
+	reported   bool // a hook of the job or cron mail reports the run
 	overdue    bool // the job has not succeeded within its grace period
 	mayHaveRun bool // the work may have been done, so a new start could repeat it
 	manual     bool // only a manual run has failed, so no round of the chain is affected

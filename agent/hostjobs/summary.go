@@ -62,6 +62,8 @@ type Summary struct {
 	AllDone bool          `json:"all_done,omitempty"`
 	Exempt  bool          `json:"exempt,omitempty"` // the job matches the host's health.except
 
+	Reported jobspec.Reported `json:"reported,omitzero"`
+
 	// These are as in scheduler.JobStatus. The other records do not show them.
 	history.Lineage
 	Late     []string            `json:"late,omitempty"`
@@ -83,6 +85,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 	if j.Retry.Maximum != 0 {
 		s.Retry = j.Retry
 	}
+	s.Reported = j.Reported
 	s.MaxFailures = j.SLA.MaxConsecutiveFailures
 	s.Description = clip.Text(s.Description, maxDescription, " …")
 	from := now.Add(-s.Delay)
@@ -133,7 +136,7 @@ func (s Summary) job(name string) *jobspec.Job {
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
-		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll,
+		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll, Reported: s.Reported,
 	}
 	if election.Printable(s.RenamedFrom, history.MaxName) {
 		j.RenamedFrom = s.RenamedFrom

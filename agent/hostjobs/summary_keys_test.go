@@ -84,7 +84,8 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 		Schedule: daily, Timezone: "UTC", Location: time.UTC, ClusterPolicy: election.EveryNode, Crontab: new(jobspec.Crontab),
 		After: []string{"dump"}, Approval: true, Sensor: true, Poll: new(jobspec.Poll), TriggerRule: jobspec.AllDone,
 		ConcurrencyPolicy: jobspec.Forbid, ExecutionTimeout: time.Hour, SLA: jobspec.SLA{MaxRuntime: time.Minute},
-		Retry: jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
+		Retry:    jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
+		Reported: jobspec.Reported{Failures: true, Output: true, Misses: true, Limits: true},
 	}
 	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots"}
 	onVoter := reflect.ValueOf(health.DefinitionOf(published(t, job)))

@@ -1920,6 +1920,7 @@ components:
         log_blocked: {type: boolean, description: The log or the forwarded output of jobs cannot be written at present.}
         too_many_host_jobs: {type: boolean, description: "The agent has reached its limit for the hosts' own jobs, so further ones are unknown to it."}
         unfolded: {type: boolean, description: "The agent has `onProblem`, but not `onProblem.fold`."}
+        no_alerts: {type: string, description: "Why problems are not sent to anyone. Absent if a node sends them, and on a confined worker."}
         undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}}
     Undelivered:
       type: object

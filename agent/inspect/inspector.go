@@ -43,6 +43,7 @@ type Config struct {
 	OutputError  func() error             // see output.Store.Err
 	LogBlocked   func() bool
 	Undelivered  func() []report.Undelivered
+	WhyNoAlerts  func() string // see alarm.Watcher.WhyNoAlerts
 }
 
 // Local returns the parts of the Config that describe this node.

@@ -30,6 +30,15 @@ func (s LoadStatus) Errors() []api.Problem {
 
 // Machine returns the state of this node's disk, log, certificates and reports.
 func (in *Inspector) Machine() api.Node {
+	out := in.machine()
+	if !in.cfg.Current().Confined { // A confined worker does not learn the settings of the voters.
+		out.NoAlerts = in.cfg.WhyNoAlerts()
+	}
+	return out
+}
+
+// machine is Machine without the facts about other nodes.
+func (in *Inspector) machine() api.Node {
 	out := api.Node{Name: in.cfg.Node(), Certificates: in.cfg.Certificates(), LogBlocked: in.cfg.LogBlocked()}
 	out.TooManyHostJobs = in.cfg.History.HostJobsAreFull()
 	if onProblem := in.cfg.Current().OnProblem; onProblem != nil {

@@ -18,6 +18,7 @@ import (
 func (in *Inspector) SelfReport() health.SelfReport {
 	s := in.snapshot()
 	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
+	report.OnProblem = onProblemSection(in.local.Config())
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}
@@ -40,6 +41,18 @@ func (in *Inspector) SelfReport() health.SelfReport {
 		}
 	}
 	return report
+}
+
+// onProblemSection returns what the onProblem section of a configuration contains.
+func onProblemSection(cfg *config.Config) health.Section {
+	switch {
+	case cfg.Confined: // The section has no effect there.
+	case cfg.OnProblem.IsConfigured():
+		return health.SectionWithReceivers
+	case cfg.AlertsOff:
+		return health.SectionEmpty
+	}
+	return ""
 }
 
 // lacks says why this machine cannot start a job; "" if nothing is known to be missing.
@@ -115,7 +128,7 @@ func (s *snapshot) mustRepeatRecords(status *scheduler.JobStatus) bool {
 
 // ownTroubles returns the problems that only this node can see.
 func (in *Inspector) ownTroubles() []health.Problem {
-	node := in.Machine()
+	node := in.machine()
 	loaded := in.cfg.Loaded()
 	var list health.List
 	list.Add(in.local.Cluster.OwnTroubles()...)

@@ -22,7 +22,8 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 		},
 	}
 	sender.finished(e)
-	if becomesProblem(cfg.OnProblem, e.Run) {
+	hookTakesPrecedence := len(previews) > 0 && !cfg.OnProblem.IsConfigured()
+	if becomesProblem(cfg.OnProblem, e.Run) && !hookTakesPrecedence {
 		notification := notificationOfFailure(e.Run)
 		notification.Route = ProblemSettings(cfg).RouteOf(e.Run.Job)
 		sender.preview(cfg.OnProblem.Receivers(notification.Route), sender.aboutProblem(notification, e.Job))

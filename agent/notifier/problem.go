@@ -15,6 +15,7 @@ import (
 func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 	p := cfg.OnProblem
 	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace, Fold: p.Fold}
+	settings.IsDefault, settings.HasOnTrouble = p.IsDefault, cfg.OnTrouble != nil
 	for _, route := range p.Routes {
 		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Jobs, Group: route.Hooks.Group})
 	}

@@ -9,4 +9,6 @@ type Seen struct {
 	// SendsProblems is the time since which onProblem has been configured in the process, or zero if it is not
 	// configured.
 	SendsProblems time.Time `json:"sendsProblems,omitzero"`
+	// MailsProblems is set instead of SendsProblems if the process can send the default mail about problems.
+	MailsProblems time.Time `json:"mailsProblems,omitzero"`
 }

@@ -67,6 +67,8 @@ type Job struct {
 	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
 	KeepStdout bool
 
+	Reported Reported
+
 	Environment      []EnvVar // merged from env_file, defaults, the job and Parameters, in that order; may be shared
 	EnvFile          string   `json:"-"` // env_file as configured, if this node reads one for the job
 	Parameters       []Parameter

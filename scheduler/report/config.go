@@ -24,6 +24,9 @@ type Hooks struct {
 	// this machine's crontabs.
 	Healthchecks *Healthchecks
 	CronMail     *CronMail
+
+	// AccountMail mails the report to the agent's own account through sendmail. It is the default receiver of OnProblem.
+	AccountMail bool
 }
 
 // Mail sends one message over SMTP.

@@ -11,7 +11,6 @@ import (
 	"mime"
 	"mime/quotedprintable"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -42,22 +41,9 @@ type CronMail struct {
 	Server *Mail // the fallback if there is no sendmail; may be nil
 }
 
-// sendmailPaths are searched after the agent's PATH.
-var sendmailPaths = []string{"/usr/sbin/sendmail", "/usr/lib/sendmail"}
-
-// sendmailPath returns the machine's sendmail, or "".
-func sendmailPath() string {
-	for _, name := range append([]string{"sendmail"}, sendmailPaths...) {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	return ""
-}
-
 // MailsOutput reports whether the hooks include cron mail, and this machine has a way to send it. h may be nil.
 func (h *Hooks) MailsOutput() bool {
-	return h != nil && h.CronMail != nil && (h.CronMail.Server != nil || sendmailPath() != "")
+	return h != nil && h.CronMail != nil && (h.CronMail.Server != nil || HasSendmail())
 }
 
 func (c *CronMail) prepare(o *outgoing) (sender, error) {
@@ -116,7 +102,7 @@ func (c *CronMail) sendmailSender(o *outgoing, program, subject string) sender {
 func (c *CronMail) sendmail(program string, report *Report, subject, body string) run.Spec {
 	spec := run.Spec{
 		Argv: []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
-		Env:  []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
+		Env:  []string{sendmailSearchPath, "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
 		Dir:  "/",
 	}
 	if c.From != "" {

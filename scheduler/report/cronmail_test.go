@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/smtptest"
 )
 
-// fakeSendmail puts a sendmail into PATH and returns the file that gets its arguments and
+// fakeSendmail installs a sendmail, and returns the file that gets its arguments and
 // its input.
 func fakeSendmail(t *testing.T, exitCode string) string {
 	t.Helper()
@@ -22,17 +22,14 @@ func fakeSendmail(t *testing.T, exitCode string) string {
 	if err := os.WriteFile(filepath.Join(dir, "sendmail"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv(SendmailVariable, filepath.Join(dir, "sendmail"))
 	return record
 }
 
 // withoutSendmail hides that of the machine.
 func withoutSendmail(t *testing.T) {
 	t.Helper()
-	t.Setenv("PATH", t.TempDir())
-	old := sendmailPaths
-	sendmailPaths = nil
-	t.Cleanup(func() { sendmailPaths = old })
+	t.Setenv(SendmailVariable, "")
 }
 
 func cronReport(output string) *Report {

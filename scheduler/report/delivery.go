@@ -67,5 +67,8 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 	if c := h.CronMail; c != nil {
 		all = append(all, delivery{kind: "cron mail", sources: c.Server.secrets(), prepare: c.prepare})
 	}
+	if h.AccountMail {
+		all = append(all, delivery{kind: "sendmail", group: "account", prepare: prepareAccountMail})
+	}
 	return all
 }

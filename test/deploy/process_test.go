@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/lib/netcluster"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // processes emulates containers with namespaces and this machine's programs.
@@ -80,7 +81,7 @@ func (e processes) command(p *project, name string) *exec.Cmd {
 	words := append(e.net.Prefix(name), "unshare", "--uts", "sh", "-ec", enter, "sh", filepath.Join(dir, "root"), host, list)
 	words = append(words, s.commandLine(p.image)...)
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Env = []string{"PATH=/program:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/"}
+	cmd.Env = []string{"PATH=/program:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", testutil.NoSendmail}
 	for _, key := range slices.Sorted(maps.Keys(s.Environment)) {
 		cmd.Env = append(cmd.Env, key+"="+s.Environment[key])
 	}

@@ -69,7 +69,7 @@ func TestAgentReplacesCron(t *testing.T) {
 	a.WriteFile("crontabs.yaml", "crontabs: {system: ["+dir+"/crontab, "+packages+"], users: "+users+"}\n")
 	a.Prepare = func(cmd *exec.Cmd) {
 		cmd.Dir = "/"
-		cmd.Env = append(os.Environ(), "PATH="+programs+":"+os.Getenv("PATH"), "SECRET=of the agent")
+		cmd.Env = append(os.Environ(), "YACRON2_SENDMAIL="+filepath.Join(programs, "sendmail"), "SECRET=of the agent")
 	}
 	a.begin()
 

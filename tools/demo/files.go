@@ -71,6 +71,7 @@ func (d *demo) writeFiles() error {
 		}
 		settings := fmt.Sprintf(`dataDir: %q
 shutdownTimeout: 2s
+onProblem: {}
 history: {keepStdout: true}
 web:
   listen: [%q]

@@ -1,10 +1,10 @@
 package replication
 
-import "time"
+import "github.com/yacron2/yacron2/scheduler/history"
 
-// ProblemSenders returns history.Seen.SendsProblems of the other nodes that have onProblem configured, by name. With a
-// Board, the result may include nodes that have stopped.
-func (r *Replicator) ProblemSenders() map[string]time.Time {
+// ProblemSenders returns the history.Seen of the other nodes that offer to send problems, by name. With a Board, the
+// result may include nodes that have stopped.
+func (r *Replicator) ProblemSenders() map[string]history.Seen {
 	nodeOf := make(map[string]string)
 	for _, p := range r.trusted() {
 		nodeOf[p.Process] = p.Node
@@ -13,14 +13,15 @@ func (r *Replicator) ProblemSenders() map[string]time.Time {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	senders := make(map[string]time.Time)
+	senders := make(map[string]history.Seen)
 	for from, seen := range r.seen {
 		node := nodeOf[from]
 		if board != nil {
 			node = from
 		}
-		if node != "" && !seen.SendsProblems.IsZero() {
-			senders[node] = seen.SendsProblems
+		hasOffer := !seen.SendsProblems.IsZero() || !seen.MailsProblems.IsZero()
+		if node != "" && hasOffer {
+			senders[node] = seen
 		}
 	}
 	return senders

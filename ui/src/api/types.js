@@ -63,6 +63,7 @@
  * @property {boolean} [log_blocked]
  * @property {boolean} [too_many_host_jobs]
  * @property {boolean} [unfolded]
+ * @property {string} [no_alerts]
  * @property {Array<Undelivered>} [undelivered]
  */
 
