@@ -119,7 +119,7 @@ type Machine interface {
 	Serve(http.Handler)
 }
 
-// Load reads the configuration as New and Reload do, without applying it.
+// Load reads the configuration without applying it. Like New, it accepts ambiguous settings.
 func Load(opts Options) (*config.Config, config.Diagnostics) { return config.Load(sources(opts)) }
 
 // Explain is like Load, but also fills Config.Explanation with each value and where it came from.
@@ -155,7 +155,7 @@ func sources(opts Options) config.Sources {
 func (b *base) reloadSources(members *roster.Node) config.Sources {
 	s := sources(b.opts)
 	s.Role = roleIn(members)
-	s.Previous = b.config.Load()
+	s.Previous, s.RefuseAmbiguous = b.config.Load(), true
 	return s
 }
 

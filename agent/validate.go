@@ -15,11 +15,11 @@ import (
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
-// Validate is like Load, but also warns about problems that would prevent the agent from starting on this
-// machine. It changes nothing, and contacts no other node.
+// Validate is like Load, but refuses ambiguous settings, and warns about problems that would prevent the agent from
+// starting on this machine. It changes nothing, and contacts no other node.
 func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	s := sources(opts)
-	s.CheckPaths = true
+	s.CheckPaths, s.RefuseAmbiguous = true, true
 	cfg, diags := config.Load(s)
 	if cfg == nil {
 		return nil, diags

@@ -26,7 +26,8 @@ type validation struct {
 func validateCommand(c *command) action {
 	c.describe("Check a configuration", "[options] [PATH...]", `
 Loads a configuration as a reload would, and prints every problem with its
-file, line and a fix. PATH is a file or a directory.
+file, line and a fix. PATH is a file or a directory. Each ambiguous setting is
+an error, even if a running agent has accepted it.
 
 Accounts, time zones and files are looked up on this machine. Missing accounts,
 certificates and most secrets cause warnings. A missing env_file is an error.

@@ -23,11 +23,11 @@ const badJobs = `jobs:
     schedule: "61 3 * * *"
 `
 
-// Both day fields restricted: they mean something else than in cron.
+// oddJobs cause a warning, because sun-sun is the whole week.
 const oddJobs = `jobs:
   - name: odd
     command: echo done
-    schedule: "0 3 13 * 5"
+    schedule: "0 3 * * sun-sun"
 `
 
 // configDir writes files into a new folder.

@@ -43,6 +43,7 @@ type Bundle struct {
 // Pack reads the files of a directory as Load would, and what they include or name in except. Like Define, it
 // does not look at this machine. Of sources it uses Host and CheckTemplate. The results are nil if there are errors.
 func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
+	sources.RefuseAmbiguous = true
 	l := newPortableLoader(sources)
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -71,7 +72,7 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	return b, definitions, diags
 }
 
-// Define returns the jobs of the Bundle, as Pack does.
+// Define returns the jobs of the Bundle, as Pack does, but accepts ambiguous settings.
 func (b *Bundle) Define(sources Sources) ([]Definition, Diagnostics) {
 	l := newPortableLoader(sources)
 	return l.define(l.files.bundle(b))

@@ -25,6 +25,8 @@ type Config struct {
 
 	DateFiles []DateFile // the files that the enabled jobs name in except
 
+	Ambiguities Ambiguities // see Sources.RefuseAmbiguous
+
 	Version int64 // of the applied Bundle; 0: none
 	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
 	Incomplete bool

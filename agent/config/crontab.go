@@ -49,10 +49,13 @@ type crontabReader struct {
 	src       *source
 	kind      crontabKind
 	crontabScope
-	assigned  []entry // variables that are not in the scope yet
-	entries   []crontabEntry
-	problems  Diagnostics
-	zoneNoted bool // a note about the time zone was given
+	assigned []entry // variables that are not in the scope yet
+	entries  []crontabEntry
+	problems Diagnostics
+
+	ambiguities ambiguityRule
+	otherZone   string // the machine's zone if it differs from UTC and the entries use UTC by default
+	firstInUTC  pos    // the first entry that needs a CRON_TZ
 }
 
 // crontabScope holds the variables that are set above an entry. Consecutive entries share its nodes.
@@ -109,6 +112,9 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		src.text = unixLines(src.text)
 	}
 	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{variables: &node{kind: mapping}, environment: &node{kind: list}}}
+	if kind == configCrontab {
+		r.ambiguities, r.otherZone = jr.ambiguities, jr.host.zoneOtherThanUTC()
+	}
 	number, inherited := int32(0), 0
 	for raw := range bytes.Lines(src.text) {
 		number++

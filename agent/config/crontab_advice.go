@@ -42,7 +42,7 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	r.inJob = job
 	if r.kind == configCrontab {
 		r.noteDays(e, or)
-		r.noteZone(e)
+		r.checkZone(e)
 	}
 	r.adviseTZ(e)
 	r.adviseCommand(e)
@@ -57,19 +57,18 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	}
 }
 
-// noteZone notes, once per file, that times are UTC whereas cron used the local zone.
-func (r *crontabReader) noteZone(e *crontabEntry) {
-	if r.zoneNoted || e.settings.get("CRON_TZ") != nil || e.settings.get("TZ") != nil || !zoned(e.schedule) {
+// checkZone marks an entry that runs in UTC, whereas cron would use the machine's zone. All entries of a file are
+// reported at the same position, because one line corrects them all.
+func (r *crontabReader) checkZone(e *crontabEntry) {
+	if r.otherZone == "" || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
-	loc, err := r.host.localZone()
-	zone := loc.String()
-	if err != nil || zone == "UTC" || zone == "Etc/UTC" {
-		return
-	}
-	r.zoneNoted = true
-	r.note(e.at, "schedule", "crontab schedules use UTC, as in yacron2 1.2; cron uses the local time zone, "+zone,
-		"to use local time, add CRON_TZ="+zone+" above the first entry")
+	r.firstInUTC = cmp.Or(r.firstInUTC, e.at)
+	r.ambiguities.mark(r.collector, ambiguity{
+		at: r.firstInUTC, key: "schedule", owner: r.src.path, value: e.schedule + "\n" + e.command,
+		message: "without CRON_TZ, this crontab uses UTC, but cron would use the machine's zone, " + r.otherZone,
+		hint:    "to keep these times, add the line CRON_TZ=UTC above this entry; for the times of cron, add CRON_TZ=" + r.otherZone,
+	})
 }
 
 // zoned reports whether a schedule depends on the time zone.
@@ -79,7 +78,10 @@ func zoned(schedule string) bool {
 		return false
 	}
 	fields := strings.Fields(schedule)
-	return len(fields) != 5 || slices.ContainsFunc(fields[1:], func(f string) bool { return f != "*" })
+	if len(fields) == 7 {
+		fields = fields[1:] // without the seconds
+	}
+	return len(fields) < 5 || slices.ContainsFunc(fields[1:], func(f string) bool { return f != "*" })
 }
 
 // adviseTZ warns that TZ, unlike CRON_TZ, does not move the times of the entries below it.

@@ -61,7 +61,7 @@ func TestSchedulesAsInCron(t *testing.T) {
 		"~60 * * * *":                            nil,
 		"0 0 * * monday":                         nil,
 	} {
-		for reader, host := range map[string]testHost{"d": berlinRoot, "c": cronieRoot, "f": berlinRoot} {
+		for reader, host := range map[string]testHost{"d": berlinRoot, "c": cronieRoot, "f": {root: true, zone: "UTC"}} {
 			cfg, diags := Load(Sources{Inline: []Inline{{"a.crontab", text + " x\n"}}, Host: host})
 			if reader != "f" {
 				cfg, diags = loadUserCrontab(t, host, text+" x\n")

@@ -74,10 +74,19 @@ func (m *machineCrontabs) address(vars *node, name string) string {
 
 // defaultMail returns the mail reporter of the defaults, nil if they have none.
 func (m *machineCrontabs) defaultMail(defaults *node) *report.Mail {
-	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
-		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
-			return m.mail(r, "defaults."+hook+".report.mail")
-		}
+	if hook, r := defaultMailReport(defaults); r != nil {
+		return m.mail(r, "defaults."+hook+".report.mail")
 	}
 	return nil
+}
+
+// defaultMailReport returns the first hook of the defaults that sends mail, and its report section. That is nil if
+// there is no such hook.
+func defaultMailReport(defaults *node) (hook string, section *node) {
+	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
+		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
+			return hook, r
+		}
+	}
+	return "", nil
 }

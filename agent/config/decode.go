@@ -16,6 +16,7 @@ import (
 // decoder converts checked nodes to typed values, and looks up what they refer to on this machine.
 type decoder struct {
 	*collector
+	ambiguities   ambiguityRule
 	disk          *disk
 	host          *hostCache
 	checkTemplate func(text string) error // see Sources

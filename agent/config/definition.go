@@ -75,6 +75,7 @@ func IsInformational(key string) bool {
 // Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret
 // files or variables, so it gives the same result on every machine. The result is nil if there are errors.
 func Define(sources Sources) ([]Definition, Diagnostics) {
+	sources.RefuseAmbiguous = true
 	l := newPortableLoader(sources)
 	return l.define(l.roots())
 }

@@ -155,13 +155,14 @@ const maxMasked = 10 * maxLineText
 
 // collector gathers diagnostics, and merges those that differ only in the job.
 type collector struct {
-	list    Diagnostics
-	seen    map[seenKey]int
-	kept    map[Severity]int // in list
-	dropped map[Severity]int // beyond maxDiagnostics
-	added   int              // calls of add
-	errors  int              // including merged and dropped ones
-	inJob   string           // name of the job that is being read
+	list      Diagnostics
+	seen      map[seenKey]int
+	kept      map[Severity]int // in list
+	dropped   map[Severity]int // beyond maxDiagnostics
+	added     int              // calls of add
+	errors    int              // including merged and dropped ones
+	ambiguous int              // the errors that are about ambiguities
+	inJob     string           // name of the job that is being read
 
 	full     bool // a limit was exceeded: nothing more is read
 	compared int  // names that suggest has compared
@@ -178,6 +179,7 @@ type seenKey struct {
 	file         string
 	line, column int
 	message      string
+	severity     Severity
 }
 
 // add records one problem at a position.
@@ -192,7 +194,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 	if d.Severity == Error {
 		c.errors++
 	}
-	key := seenKey{d.File, d.Line, d.Column, d.Message}
+	key := seenKey{d.File, d.Line, d.Column, d.Message, d.Severity}
 	if i, ok := c.seen[key]; ok {
 		if d.Job != "" && d.Job != c.list[i].Job {
 			c.list[i].More++

@@ -35,6 +35,7 @@
 // Diagnostics:
 //
 //	diagnostic.go, source.go   collect and print problems, with an excerpt of the line
+//	ambiguity*.go              settings with two plausible readings, and when they are errors
 //	mask*.go                   keep secrets out of the excerpts
 //	suggest.go, invisible.go   hints about mistyped names and invisible characters
 //

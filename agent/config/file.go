@@ -43,6 +43,9 @@ type file struct {
 	defaults *node // inherited and own ones; nil if there are none
 	jobs     []rawJob
 	sections []entry // top-level keys of the whole configuration
+
+	ownDefaults *entry // nil if the file sets none
+	listsJobs   bool   // it has the key jobs or dags, perhaps with an empty list
 }
 
 // rawJob is one job as written, with the defaults that apply to it.
@@ -236,12 +239,14 @@ func (r *fileReader) fill(f *file, root *node) {
 				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
 			}
 		case e.key == "dags":
+			f.listsJobs = true
 			r.addDAGs(f, c, e.value)
 		case k == nil:
 			top.unknown(e, fileKeys)
 		case e.key == "jobs" && e.value.kind != list:
 			c.mismatch(e.value, k)
 		case e.key == "jobs":
+			f.listsJobs = true
 			r.listsJobs = r.listsJobs || f.src.dialect != crontabDialect
 			for i, item := range r.counted(f, e.value.items) {
 				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
@@ -258,6 +263,9 @@ func (r *fileReader) fill(f *file, root *node) {
 			own = convertPriority(e.value)
 			c.check(own, k)
 			own, _ = splitKeys(own, k) // jobs must not inherit rejected keys, such as after
+			if len(own.entries) > 0 {
+				f.ownDefaults = &entry{e.key, e.pos, own}
+			}
 		default:
 			if k == webKeys {
 				e.value = convertTokens(e.value)

@@ -191,9 +191,10 @@ var retryKeys = jobKeys.key("onFailure").key("retry")
 // partialRetry notes where a default undoes what the keys of a retry section ask for.
 func (b *jobBuilder) partialRetry(n *node) {
 	switch r := &b.job.Retry; {
-	case len(n.members()) == 0:
+	case !n.is(mapping):
 	case n.get("maximumRetries") == nil:
-		b.note(n.pos, "onFailure.retry", "the job is not retried, because "+spell(n, "maximumRetries")+" is 0 by default", "set it to the number of retries")
+		b.ambiguous(n, "onFailure.retry", "the job is not retried, because retry does not set "+spell(n, "maximumRetries"),
+			"to retry, add a number such as "+assignment(n, "maximumRetries", "3")+"; to keep the job without retries, add "+assignment(n, "maximumRetries", "0"))
 	case r.Interrupted && r.Maximum == 0:
 		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n, "maximumRetries")+" is 0", "set it to the number of retries")
 	case n.get("maximumDelay") == nil && r.InitialDelay > r.MaximumDelay:

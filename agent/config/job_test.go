@@ -28,8 +28,8 @@ func loadInBothLanguages(t *testing.T, yamlKeys, hclKeys string) (*Config, map[s
 
 func TestExceptCodes(t *testing.T) {
 	cfg, planned := loadInBothLanguages(t,
-		"failsWhen: {exceptCodes: [23, 24]}, onFailure: {retry: {exceptCodes: 2}}",
-		"fails_when { except_codes = [24, 23, 24] }\non_failure = { retry = { except_codes = [2] } }")
+		"failsWhen: {exceptCodes: [23, 24]}, onFailure: {retry: {maximumRetries: 0, exceptCodes: 2}}",
+		"fails_when { except_codes = [24, 23, 24] }\non_failure = { retry = { maximum_retries = 0, except_codes = [2] } }")
 	job := cfg.Jobs[0]
 	assert.Equal(t, []int{23, 24}, job.FailsWhen.ExceptCodes, "failsWhen.exceptCodes")
 	assert.True(t, job.IsFinalExit(2), "a code in retry.exceptCodes should be final")

@@ -19,6 +19,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.lookups = old.lookups
 	out.StartingDeadline = old.StartingDeadline
 	out.lackingFile = old.lackingFile
+	out.Ambiguities = old.Ambiguities
 	out.inputs = old.inputs
 	out.overrides = old.overrides
 

@@ -39,6 +39,10 @@ type Sources struct {
 	// be used is then disabled, unless it is from a Bundle that has never been in effect.
 	Starting bool
 
+	// RefuseAmbiguous makes an ambiguous setting an error, unless Previous or the applied Bundle has that setting.
+	// An accepted setting causes a warning, and is added to Config.Ambiguities.
+	RefuseAmbiguous bool
+
 	// Role returns what the member list in a data directory says about this node. It may be nil.
 	Role func(dataDir string) Role
 
@@ -126,6 +130,7 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
 	disk.staged = sources.Staged
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
+	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
 		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
@@ -134,6 +139,7 @@ func newLoader(sources Sources) *loader {
 	}
 	if sources.Previous != nil {
 		host.last = sources.Previous.lookups
+		d.ambiguities.inEffect = sources.Previous.Ambiguities
 	}
 	jobs.onlyJob = sources.OnlyJob
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
@@ -148,6 +154,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	limits := &node{kind: mapping}
 	all = &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}}
 	done := map[*file]bool{}
+	defaults := defaultsUse{used: map[*file]bool{}}
 	var visit func(f *file)
 	visit = func(f *file) {
 		if f == nil || done[f] {
@@ -158,6 +165,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 			visit(inc)
 		}
 		jobs = append(jobs, f.jobs...)
+		defaults.add(f)
 		for _, e := range f.sections {
 			if e.key == "limits" {
 				l.jobs.limits.add(l.collector, e.value)
@@ -184,6 +192,9 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	}
 	for _, f := range l.applied(all) {
 		visit(f)
+	}
+	if l.errors == l.ambiguous { // A file with other errors may have lost its jobs or its includes.
+		defaults.markUnused(l.decoder)
 	}
 	return jobs, all, crontabDefaults
 }

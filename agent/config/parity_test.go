@@ -157,6 +157,7 @@ func TestParity(t *testing.T) {
 			t.Errorf("%s: another job-set id from\n%s", name, w.b.String())
 		}
 		for _, cfg := range []*Config{fromYAML, fromHCL} { // each was loaded from a directory of its own
+			cfg.Ambiguities = Ambiguities{} // they name the file
 			if cfg.Files = nil; cfg.Apply != nil {
 				cfg.Apply.Signers = filepath.Base(cfg.Apply.Signers)
 			}

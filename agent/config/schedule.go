@@ -77,11 +77,9 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		return nil, ""
 	}
 	for _, w := range s.Warnings() {
-		if strings.Contains(w, "dayMatch") && b.all.get("dayMatch") != nil {
-			continue // the rule was chosen
-		}
 		b.warn(n.pos, "schedule", w, "")
 	}
+	b.checkReadings(n, s)
 	b.warnNeverFires(n, s)
 	fields := slices.AppendSeq(make([]string, 0, 7), strings.FieldsSeq(text))
 	b.scheduleNotes(n, fields)
@@ -136,7 +134,7 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 			ok = false
 		case strings.TrimSpace(v.text) == "":
 			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key to match every "+unit+", or write \"*\"")
+			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
 			ok = false
 		case len(strings.Fields(v.text)) > 1:
 			b.fail(v.pos, "schedule."+key, spell(n, key)+" must be a single field, not "+quote(v.text),

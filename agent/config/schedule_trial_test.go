@@ -35,7 +35,7 @@ func TestTry(t *testing.T) {
 		"every":               {given("schedule=@every 90s"), "@every 90s", "@every 1m30s", "UTC", nil},
 		"at the start":        {given("schedule=@reboot"), "@reboot", "@reboot", "UTC", nil},
 		"the map form":        {given("hour=2", "minute=30", "dayOfWeek=sat,sun"), "30 2 * * sat,sun", "0 30 2 * * 0,6 *", "UTC", nil},
-		"the year of the map": {given("year=2030", "dayOfMonth=L"), "* * L * * 2030", "0 * * L * * 2030", "UTC", nil},
+		"the year of the map": {given("year=2030", "dayOfMonth=L"), "* * L * * 2030", "0 * * L * * 2030", "UTC", []string{"does not set the minute and hour"}},
 		"a zone beats utc":    {given("schedule=@daily", "utc=no", "timezone=Asia/Tokyo"), "@daily", "0 0 0 * * * *", "Asia/Tokyo", nil},
 		"the machine's zone":  {given("schedule=@daily", "utc=off"), "@daily", "0 0 0 * * * *", "Europe/Paris", nil},
 		"either day":          {given("schedule=0 0 13 * 5", "dayMatch=or"), "0 0 13 * 5", "0 0 0 13 * 5 * either-day", "UTC", nil},

@@ -20,9 +20,9 @@ func TestShortForms(t *testing.T) {
 		first + "after: a, failsWhen: {producesStderr: false}}":             first + "after: a, failsWhen: {producesStdout: false, producesStderr: false}}",
 		first + "after: a, onFailure: {retry: {maximumRetries: 3}}}":        first + "after: a, onFailure: {retry: {maximumRetries: 3, initialDelay: 1, maximumDelay: 300, backoffMultiplier: 2}}}",
 
-		"defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3}}}": "defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3, initialDelay: 5}}}",
+		"defaults: {onFailure: {retry: {maximumRetries: 1, initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3}}}": "defaults: {onFailure: {retry: {maximumRetries: 1, initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3, initialDelay: 5}}}",
 
-		first + "after: a, executionTimeout: 1h30m, killTimeout: 1100ms, sla: {maxTimeSinceSuccessSeconds: 7d}, onFailure: {retry: {initialDelay: 1.1s}}}": first + "after: a, executionTimeout: 5400, killTimeout: 1.1, sla: {maxTimeSinceSuccessSeconds: 604800}, onFailure: {retry: {initialDelay: 1.1}}}",
+		first + "after: a, executionTimeout: 1h30m, killTimeout: 1100ms, sla: {maxTimeSinceSuccessSeconds: 7d}, onFailure: {retry: {maximumRetries: 1, initialDelay: 1.1s}}}": first + "after: a, executionTimeout: 5400, killTimeout: 1.1, sla: {maxTimeSinceSuccessSeconds: 604800}, onFailure: {retry: {maximumRetries: 1, initialDelay: 1.1}}}",
 
 		first + "after: a, environment: {B: 1, A: x}}": first + "after: a, environment: [{key: A, value: x}, {key: B, value: 1}]}",
 
@@ -69,7 +69,6 @@ func TestAdviceIsANote(t *testing.T) {
 		job + "schedule: '@daily', parameters: [{name: ENV, values: [a, b]}]}]":                "ENV must be one of a, b",
 		job + "schedule: '@daily', parameters: [{name: DAY, pattern: '[0-9]*'}]}]":             "",
 		job + "schedule: manual, " + parameter:                                                 "",
-		job + "schedule: manual, onFailure: {retry: {initialDelay: 5}}}]":                      "the job is not retried",
 		job + "schedule: manual, onFailure: {retry: {maximumRetries: 1, initialDelay: 600}}}]": "no delay is longer than maximumDelay",
 		job + "schedule: '0 6 5 1 * 2020'}]":                                                   "the only one was at 2020-01-05 06:00:00",
 		cluster + "}":                                                                          "every node will run every job",

@@ -24,6 +24,15 @@ func (h *hostCache) localZone() (*time.Location, error) {
 	return h.zone(name)
 }
 
+// zoneOtherThanUTC returns the name of the machine's zone. It returns "" if that zone has no name or the times of UTC.
+func (h *hostCache) zoneOtherThanUTC() string {
+	loc, err := h.localZone()
+	if err != nil || agreeForAYear(loc, time.UTC, h.now) {
+		return ""
+	}
+	return loc.String()
+}
+
 // zone sets a job's zone: its timezone, else UTC, else the local zone. The local zone is resolved to a
 // name, so that nodes can compare it.
 func (b *jobBuilder) zone() {

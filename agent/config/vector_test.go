@@ -42,9 +42,9 @@ func TestVectorFiles(t *testing.T) {
 		// Crontabs as they are.
 		"percent.crontab": {"error 4:15 unescaped % in a command", "error 6:22 write \\% for a literal %"},
 		"user-column.crontab": {`warning 4:14 there is no user "root"`, `warning 5:14 "root"`,
-			"note 6:1 crontab schedules use UTC", `warning 6:14 "www-data"`},
+			"warning 6:1 this crontab uses UTC", `warning 6:14 "www-data"`},
 		"variables.crontab":       {},
-		"both-day-fields.crontab": {"note 2:1 both day fields are restricted: the job runs when either field matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
+		"both-day-fields.crontab": {"note 2:1 both day fields are restricted: the job runs when either field matches", "warning 2:1 add CRON_TZ=Europe/Berlin"},
 		// Reloads.
 		"reload-1-good.yaml":       {},
 		"reload-2-broken.yaml":     {`error 2:71 minute "61"`},

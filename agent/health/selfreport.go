@@ -128,6 +128,8 @@ func Repair(code, node string) string {
 	switch code {
 	case CodeReload:
 		return "Once the cause is fixed, on " + node + ": yacron2 reload"
+	case CodeAmbiguous:
+		return "The jobs still run. To see all such settings, on " + node + ": yacron2 validate"
 	case CodeSignal:
 		return "Give the agent the capability CAP_KILL. To see how to end the run, on " + node + ": yacron2 status"
 	case CodeDisk, CodeCertificate:
@@ -138,7 +140,7 @@ func Repair(code, node string) string {
 
 // HasFixedKey reports whether the problem is one of the troubles that a node can have only once.
 func (p *Problem) HasFixedKey() bool {
-	codes := []string{CodeReload, CodeApply, CodeCluster, CodeClock, CodeDisk, CodeCertificate, codeDiskFull, codeOutput, codeLog, codeMore}
+	codes := []string{CodeReload, CodeAmbiguous, CodeApply, CodeCluster, CodeClock, CodeDisk, CodeCertificate, codeDiskFull, codeOutput, codeLog, codeMore}
 	return slices.Contains(codes, p.Code) && p.Key == Key(api.KindTrouble, p.Code, p.Node)
 }
 

@@ -27,6 +27,8 @@ const (
 	CodeClock   = "clock"   // also for a job that a wrong clock has stopped
 	CodeSignal  = "cannot-signal"
 
+	CodeAmbiguous = "ambiguous-setting"
+
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"

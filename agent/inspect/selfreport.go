@@ -147,6 +147,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 		p.Repair = fmt.Sprintf("Give the agent the capability CAP_KILL. To end the run, as root on %s: kill -KILL -%d", node.Name, r.PID)
 		list.Add(p)
 	}
+	list.Add(ambiguousSettings(in.local.Config(), node.Name)...)
 	list.Add(in.endingDateFiles(true)...)
 	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
 	return list.Problems

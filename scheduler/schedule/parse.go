@@ -188,9 +188,6 @@ func (p *parser) fields(words []word, dayMatch DayMatch) error {
 			return err
 		}
 	}
-	if len(words) == 6 && p.parsed[fieldYear].all {
-		p.warn("the sixth field is the year; for seconds write seven fields, seconds first: %q", strings.Join(strings.Fields(p.text), " ")+" *")
-	}
 	values, err := p.expandClassic()
 	if err != nil {
 		return p.fail(nil, word{text: p.text}, err.Error(), "")
@@ -235,7 +232,7 @@ func (p *parser) build(dayMatch DayMatch) {
 			c.values.Dom, c.values.Dow = allDays, allWeekday
 		}
 	case bothRestricted && !anyDom && !anyDow:
-		p.warn("day of month and day of week are both restricted and a day must match both; with dayMatch \"or\" one of them is enough")
+		s.bothDays = true
 	}
 	c.simplify()
 	if _, ok := c.next(firstCivil); !ok {

@@ -34,6 +34,7 @@ type Schedule struct {
 	text      string
 	canonical string
 	fixed     bool
+	bothDays  bool // see DependsOnDayMatch
 	warnings  []string
 	firings   firings
 }
@@ -137,6 +138,10 @@ func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
 func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
 	return s.Timed() && s.Next(from, loc).IsZero()
 }
+
+// DependsOnDayMatch reports whether the schedule restricts both day fields and requires both to match, so that
+// DayMatchOr would add firings. It is false for a Union.
+func (s *Schedule) DependsOnDayMatch() bool { return s.bothDays }
 
 // Warnings returns human-readable descriptions of likely mistakes in the schedule.
 func (s *Schedule) Warnings() []string { return slices.Clone(s.warnings) }

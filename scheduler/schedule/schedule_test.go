@@ -271,19 +271,11 @@ func TestScheduleWarnings(t *testing.T) {
 		want []string // parts of the warnings
 	}{
 		{"* * * * *", DayMatchAnd, nil},
-		{"0 0 13 * 5", DayMatchAnd, []string{"both restricted"}},
-		{"0 0 13 * 5", "", []string{"both restricted"}},
-		{"0 0 13 * 5", DayMatchOr, nil},
-		{"0 0 */2 * 0", DayMatchAnd, nil}, // cron also requires both
-		{"0 0 13 * ?", DayMatchAnd, nil},
-		{"0 0 13 * 0-6", DayMatchAnd, nil},
-		{"0 0 LW * L5", DayMatchAnd, []string{"both restricted"}},
 		{"0 0 30 2 *", DayMatchAnd, []string{"never fires"}},
 		{"0 0 31 2,4,6,9,11 *", DayMatchAnd, []string{"never fires"}},
 		{"0 0 30 2 5", DayMatchOr, nil},
 		{"0 0 29 2 * 2027", DayMatchAnd, []string{"never fires"}},
 		{"0 0 L-30 2 *", DayMatchAnd, []string{"never fires"}},
-		{"*/5 * * * * *", DayMatchAnd, []string{`"*/5 * * * * * *"`}},
 		{"0 6 * * * 2027", DayMatchAnd, nil},
 		{"*/5 * * * * * *", DayMatchAnd, nil},
 		{"0 0 Z1-2 * *", DayMatchAnd, []string{`"L-1,L-2"`}},
@@ -299,6 +291,20 @@ func TestScheduleWarnings(t *testing.T) {
 		}
 		if !ok {
 			t.Errorf("%q (%s): %q, want %q", c.text, c.rule, got, c.want)
+		}
+	}
+}
+
+func TestDependsOnDayMatch(t *testing.T) {
+	for text, want := range map[string]bool{
+		"0 0 13 * 5":   true,
+		"0 0 LW * L5":  true,
+		"0 0 */2 * 0":  false, // cron also requires both
+		"0 0 13 * ?":   false,
+		"0 0 13 * 0-6": false,
+	} {
+		if got := mustParse(t, text, DayMatchAnd).DependsOnDayMatch(); got != want {
+			t.Errorf("%q: %v, want %v", text, got, want)
 		}
 	}
 }

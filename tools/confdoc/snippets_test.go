@@ -175,7 +175,8 @@ func load(t *testing.T, sources config.Sources) *config.Config {
 	cfg, ds := config.Load(sources)
 	for _, d := range ds {
 		missing := strings.Contains(d.Message, "cannot be read") || strings.Contains(d.Message, "is not set") || strings.Contains(d.Message, "no such file") ||
-			d.Key == "nodes" // its tags
+			d.Key == "nodes" || // its tags
+			d.Key == "defaults" && strings.HasPrefix(filepath.Base(d.File), "_") // the files that include it
 		assert.NotEqual(t, config.Error, d.Severity, "the example should load: %v", d)
 		if !missing {
 			assert.NotEqual(t, config.Warning, d.Severity, "the example should not cause a warning: %v", d)
@@ -192,6 +193,7 @@ func same(t *testing.T, a, b *config.Config, where string) {
 	}
 	x, y := *a, *b
 	x.Files, y.Files, x.Jobs, y.Jobs = nil, nil, nil, nil
+	x.Ambiguities, y.Ambiguities = config.Ambiguities{}, config.Ambiguities{}
 	if !reflect.DeepEqual(x, y) {
 		t.Errorf("%s: two configurations:\n%+v\n%+v", where, x, y)
 	}

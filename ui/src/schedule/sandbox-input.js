@@ -91,8 +91,8 @@ export function lines({ schedule, zone, either }, language) {
   } else if (zone && zone !== 'UTC') {
     pairs.push(['timezone', JSON.stringify(zone)]);
   }
-  if (either) {
-    pairs.push([language === 'yaml' ? 'dayMatch' : 'day_match', '"or"']);
+  if (either || bothDays(schedule)) {
+    pairs.push([language === 'yaml' ? 'dayMatch' : 'day_match', either ? '"or"' : '"and"']);
   }
   return pairs.map(([key, value]) => (language === 'yaml' ? `${key}: ${value}\n` : `${key} = ${value}\n`)).join('');
 }

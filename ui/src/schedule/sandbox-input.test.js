@@ -61,6 +61,7 @@ test('invalid stored entries are ignored', () => {
 
 test('lines for a file', () => {
   assert.equal(lines(trial('30 2 * * *'), 'yaml'), 'schedule: "30 2 * * *"\n');
+  assert.equal(lines(trial('0 0 13 * 5'), 'yaml'), 'schedule: "0 0 13 * 5"\ndayMatch: "and"\n');
   assert.equal(lines(trial('30 2 * * *', 'UTC'), 'hcl'), 'schedule = "30 2 * * *"\n');
   assert.equal(
     lines(trial('0 0 13 * 5', 'Europe/Berlin', true), 'yaml'),
