@@ -43,9 +43,6 @@ type ClientConfig struct {
 	CAFile string
 	// CAPEM is the text of such a file. If it is set, CAFile is not read.
 	CAPEM string
-	// CheckVersion, if set, receives the agent's version before the client returns a result or asks for a change. If it
-	// returns an error, so do all requests of the client.
-	CheckVersion func(version string) error
 }
 
 // Client talks to one agent. It is safe for concurrent use.
@@ -55,7 +52,7 @@ type Client struct {
 	token   string
 	program string // for the header User-Agent
 	http    *http.Client
-	version *versionCheck // nil without CheckVersion
+	version *versionCheck // see WithVersionCheck
 
 	allNodes bool   // see AllNodes
 	node     string // see OnNode
@@ -81,9 +78,6 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		ForceAttemptHTTP2:     true,
 	}
 	c := &Client{address: address, token: cfg.Token, program: cfg.UserAgent, http: &http.Client{Transport: transport}}
-	if cfg.CheckVersion != nil {
-		c.version = &versionCheck{check: cfg.CheckVersion}
-	}
 	switch u.Scheme {
 	case "unix":
 		if u.Host != "" || !strings.HasPrefix(u.Path, "/") {

@@ -19,7 +19,15 @@ func (c *Client) Version(ctx context.Context) (string, error) {
 	return strings.TrimSpace(string(body)), err
 }
 
-// versionCheck applies ClientConfig.CheckVersion to the first version that a client learns. Derived clients share it.
+// WithVersionCheck returns a client that passes the agent's version to check before it returns a result or asks for a
+// change. If check returns an error, so do all requests of that client.
+func (c *Client) WithVersionCheck(check func(version string) error) *Client {
+	checked := *c
+	checked.version = &versionCheck{check: check}
+	return &checked
+}
+
+// versionCheck applies a check to the first version that a client learns. Derived clients share it.
 type versionCheck struct {
 	check  func(version string) error
 	result atomic.Pointer[error] // nil until the version is known

@@ -96,11 +96,15 @@ func (c *command) connect() (err error) {
 			return fmt.Errorf("CA file: %w", err)
 		}
 	}
-	c.client, err = api.NewClient(api.ClientConfig{
+	client, err := api.NewClient(api.ClientConfig{
 		Address: address, Token: token, CAFile: c.caFile, CAPEM: string(caPEM),
-		UserAgent: api.CommandLine + version.Version, CheckVersion: checkAgentVersion,
+		UserAgent: api.CommandLine + version.Version,
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	c.client = client.WithVersionCheck(checkAgentVersion)
+	return nil
 }
 
 // checkAgentVersion refuses an agent whose answers this program may misread.
