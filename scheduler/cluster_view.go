@@ -191,11 +191,6 @@ func (r *clusterView) runnerMissing(c *jobChain) bool {
 	})
 }
 
-// peerMissing reports whether any voter is not responding. The view must not be nil.
-func (r *clusterView) peerMissing() bool {
-	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
-}
-
 // abandons reports whether this agent is stopping, and no other agent will continue the work of a lane.
 func (r *clusterView) abandons(l core.Lane) bool {
 	durable := r.durable || r.hasSuccessor

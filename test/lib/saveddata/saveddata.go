@@ -78,6 +78,7 @@ func Unpack(tb testing.TB, archive string) (dir string) {
 		size, err := strconv.ParseInt(header.PAXRecords[sizeRecord], 10, 64)
 		testutil.Must(tb, err)
 		file := filepath.Join(dir, header.Name) //nolint:gosec // Pack has written the archive
+		//nolint:gosec // Pack has written the archive
 		testutil.Must(tb, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, content, 0o600), os.Truncate(file, size)))
 	}
 }
