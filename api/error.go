@@ -23,6 +23,7 @@ const (
 	CodeRan        = "ran"          // the firing has run, or is running
 	CodeMayHaveRun = "may_have_run" // it is not known whether the firing has run
 	CodeAskVoter   = "ask_voter"    // the agent is a confined worker, and the request is about more than its host
+	CodeLocalOnly  = "local_only"   // the agent has no tokens, and does not trust the client
 )
 
 // Error is an unsuccessful response from an agent.

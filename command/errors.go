@@ -98,6 +98,8 @@ func (c *command) explain(err error) *failure {
 		return failf("%v", err).withHint("set -address or %s to a yacron2 agent", envAddress)
 	case response == nil:
 		return failf("%v", err)
+	case api.CodeOf(err) == api.CodeLocalOnly:
+		return failf("%s", response.Message()).withHint("on the agent's machine, try sudo, or set -address to a unix socket in web.listen")
 	case response.StatusCode == http.StatusUnauthorized && c.token == "":
 		return failf("the agent requires a token").withHint("set %s or -token; root does not need a token on a unix socket in web.listen", envToken)
 	case response.StatusCode == http.StatusUnauthorized:

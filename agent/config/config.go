@@ -100,7 +100,7 @@ type Web struct {
 	Headers    []Header // added to every response, in order
 	Tokens     []Token  // authToken is one of scope operate
 	Proxy      *Proxy   // nil: none
-	Anonymous  bool     // requests without a token may read, although there are tokens
+	Anonymous  Scope    // of every request without a token: ScopeRead, ScopeOperate or "" for none
 	CertFile   string   // for https listeners
 	KeyFile    string
 	SocketMode *fs.FileMode // of unix sockets; nil leaves it to the umask

@@ -37,15 +37,15 @@ func readWeb(d *decoder, n *node, root bool) *Web {
 	w.readTokens(d, n)
 	w.Proxy = readProxy(d, n.get("proxy"))
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
-		w.Anonymous = true
+		w.Anonymous = ScopeRead
+		if slices.Contains(texts(a.items), string(ScopeOperate)) {
+			w.Anonymous = ScopeOperate
+		}
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
 			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
 			d.warn(a.pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
-		}
-		if !w.Closed() {
-			d.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
 		}
 	}
 	w.Metrics.read(d, n.get("metrics"))
@@ -86,7 +86,7 @@ func externalURL(out *collector, n *node) string {
 }
 
 // readListeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
-// and warns about listeners that other accounts or machines can use without a token.
+// and warns about a socket that every account can use without a token.
 func (w *Web) readListeners(d *decoder, n *node, root bool) {
 	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
 	setToken := "set " + spell(n, authTokenName)
@@ -113,14 +113,8 @@ func (w *Web) readListeners(d *decoder, n *node, root bool) {
 			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
 				d.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
 			}
-		case !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
-			message := "there is no token: every machine that can reach this address can start jobs and read their output"
-			if len(w.Hosts) == 0 && parsed.Scheme == "http" {
-				message += "; requests for host names other than this machine's are rejected unless listed in hosts"
-			}
-			d.warn(item.pos, key, message, setToken)
-		case root:
-			d.warn(item.pos, key, everyAccount, setToken+", or listen on a socket only, such as unix:///run/yacron2/api.sock")
+		case w.Anonymous == "" && !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
+			d.note(item.pos, key, "there is no token, so this address refuses other machines", setToken+" or "+spell(n, "anonymousScopes"))
 		}
 	}
 }
@@ -158,7 +152,7 @@ func (w *Web) readTokens(d *decoder, n *node) {
 	}
 	tokens := n.get("tokens")
 	if tokens.is(list) && len(tokens.items) == 0 {
-		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key to allow access without a token")
+		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.elements() {

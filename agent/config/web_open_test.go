@@ -6,17 +6,16 @@ import (
 	"testing"
 )
 
-// Listeners without a token cause a warning if other machines can reach them or, where the
-// agent runs as root, other accounts.
+// Without a token, only a socket that gives every account access to root's jobs causes a warning.
 func TestOpenListeners(t *testing.T) {
 	const token = ", authToken: {value: x}"
 	for _, c := range []struct {
 		web         string
 		plain, root int // warnings, by the agent's account
 	}{
-		{`listen: ["http://127.0.0.1:80", "http://[::1]:80", "http://localhost:80", "http://a.localhost:80"]`, 0, 4},
-		{`listen: ["http://0.0.0.0:80", "http://*:80", "http://[::]:80", "http://cron.example.com:80"]`, 4, 4},
-		{`listen: ["http://0.0.0.0:80", "http://127.0.0.1:80"], hosts: ["*"]`, 1, 2},
+		{`listen: ["http://127.0.0.1:80", "http://[::1]:80", "http://localhost:80", "http://a.localhost:80"]`, 0, 0},
+		{`listen: ["http://0.0.0.0:80", "http://*:80", "http://[::]:80", "http://cron.example.com:80"]`, 0, 0},
+		{`listen: ["http://0.0.0.0:80", "http://127.0.0.1:80"], anonymousScopes: [operate]`, 0, 0},
 		{`listen: ["http://0.0.0.0:80", "http://127.0.0.1:80"]` + token, 0, 0},
 		{`listen: ["unix:///s", "unix:///t"]`, 0, 0},
 		{`listen: ["unix:///s", "unix:///t"], socketMode: "0660"`, 0, 0},

@@ -22,7 +22,7 @@ func withAccount(ctx context.Context, conn net.Conn) context.Context {
 			})
 		}
 	}
-	return ctx
+	return context.WithValue(ctx, loopbackContext{}, isTrustedLoopback(conn))
 }
 
 // peerAccount returns the user ID of a client on a unix socket.
@@ -34,10 +34,15 @@ func peerAccount(r *http.Request) (uid uint32, ok bool) {
 // forwardingHeaders are those that proxies add to a request.
 var forwardingHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Real-Ip"}
 
-// fromOwner reports whether a request comes from root or the agent's own account. A proxy passes on the requests
-// of others, so its account does not count.
+// fromOwner reports whether a request comes from root or the agent's own account on a unix socket. A proxy passes on the
+// requests of others, so its account does not count.
 func fromOwner(r *http.Request) bool {
 	uid, known := peerAccount(r)
-	forwarded := slices.ContainsFunc(forwardingHeaders, func(header string) bool { return r.Header.Get(header) != "" })
-	return known && !forwarded && (uid == 0 || int64(uid) == int64(os.Geteuid()))
+	return known && !isForwarded(r) && isOwner(uid)
 }
+
+func isForwarded(r *http.Request) bool {
+	return slices.ContainsFunc(forwardingHeaders, func(header string) bool { return len(r.Header.Values(header)) > 0 })
+}
+
+func isOwner(uid uint32) bool { return uid == 0 || int64(uid) == int64(os.Geteuid()) }

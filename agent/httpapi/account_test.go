@@ -63,6 +63,7 @@ func TestScopeAdmin(t *testing.T) {
 			}
 		case other:
 			server.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context {
+				ctx = context.WithValue(ctx, loopbackContext{}, true) // as on a socket that the account may open
 				return context.WithValue(ctx, accountContext{}, uint32(os.Geteuid()+1))
 			}
 		}

@@ -6,12 +6,21 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/agent/config"
 )
+
+// withAnonymous returns a server of the handler served, on which requests without a token have a scope.
+func withAnonymous(scope config.Scope, tokens []token) *Server {
+	s := guarded(nil)
+	_ = s.Apply(Settings{tokens: tokens, anonymous: scope, open: []string{pathHealth}, hosts: newHostNames(&config.Web{}, "")})
+	return s
+}
 
 // TestAnonymous: with anonymousScopes, requests without a token may read, and those with a
 // wrong one may not.
 func TestAnonymous(t *testing.T) {
-	g := guarded(append([]token{anonymous}, someTokens...))
+	g := withAnonymous(config.ScopeRead, someTokens)
 	for _, tt := range []struct {
 		method, authorization string
 		want                  int
@@ -31,7 +40,7 @@ func TestAnonymous(t *testing.T) {
 
 // Otherwise any web page could read the API through DNS rebinding.
 func TestAnonymousReadNeedsAKnownHostName(t *testing.T) {
-	s := guarded(append([]token{anonymous}, someTokens...))
+	s := withAnonymous(config.ScopeRead, someTokens)
 	for host, want := range map[string]int{"localhost": 204, "evil.example": 401} {
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, asked(host, &net.TCPAddr{IP: net.IPv6loopback}))

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/time/rate"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
@@ -63,8 +64,7 @@ func (t *token) author(claimed string) string {
 	return cmp.Or(claimed, t.name)
 }
 
-// anonymous is added to the tokens if requests without a token may read. No secret has its
-// digest.
+// anonymous stands for a request without a token if web.anonymousScopes allows only reading.
 var anonymous = token{name: "anonymous", scope: scopeRead}
 
 func newToken(name, secret string, s scope) token {
@@ -109,7 +109,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		response{ResponseWriter: w}.fail(r, err)
 		return
 	}
-	if t != nil || !g.closed() { // An open path, such as /health, must not tell strangers the version.
+	if t != nil || g.trusts(r) { // An open path, such as /health, must not tell strangers the version.
 		w.Header().Set(api.HeaderVersion, version.Version)
 	}
 	r = r.WithContext(context.WithValue(r.Context(), guardContext{}, g.streams))
@@ -122,20 +122,44 @@ func (g *guard) withoutToken(r *http.Request) bool {
 	return header == "" || !g.closed() && strings.HasPrefix(header, "Bearer "+ownertoken.Prefix)
 }
 
-// authenticate returns the token of a request, or nil if the request needs none. Without tokens it
-// checks the host name only.
+// trusts reports whether the API has no tokens, and gives the scope operate to the client of a request.
+func (g *guard) trusts(r *http.Request) bool {
+	return !g.closed() && (isLocal(r) || g.anonymous == config.ScopeOperate)
+}
+
+// anonymousToken returns the token that web.anonymousScopes gives to a request, or nil.
+func (g *guard) anonymousToken(r *http.Request) *token {
+	switch {
+	case !g.hosts.admits(r):
+		return nil
+	case g.anonymous == config.ScopeOperate:
+		return &token{scope: scopeOperate}
+	case g.anonymous == config.ScopeRead && onlyReads(r):
+		return &anonymous
+	}
+	return nil
+}
+
+func onlyReads(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead
+}
+
+// authenticate returns the token of a request, or nil if the request needs none.
 func (g *guard) authenticate(w http.ResponseWriter, r *http.Request, failures *failureLimit) (*token, error) {
 	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	bearer := strings.EqualFold(scheme, "Bearer")
-	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
-	case slices.Contains(g.open, r.URL.EscapedPath()), !g.closed() && g.hosts.admits(r):
+	case slices.Contains(g.open, r.URL.EscapedPath()), g.trusts(r) && g.hosts.admits(r):
 		return nil, nil
-	case !g.closed():
+	case g.trusts(r):
 		return nil, hostError(r)
-	case !bearer && reads && slices.Contains(g.tokens, anonymous) && g.hosts.admits(r):
-		return &anonymous, nil
-	case !bearer:
+	case !g.closed(), !bearer:
+		if t := g.anonymousToken(r); t != nil {
+			return t, nil
+		}
+		if !g.closed() {
+			return nil, errLocalOnly
+		}
 		return nil, bareStatus(http.StatusUnauthorized) // not counted as an invalid token
 	case g.proxy != nil && g.proxy.bearer.matches(secret):
 		return g.proxy.signIn(r)
@@ -150,7 +174,7 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request, failures *f
 		return nil, bareStatus(http.StatusTooManyRequests)
 	case t == nil:
 		return nil, bareStatus(http.StatusUnauthorized)
-	case t.scope == scopeRead && !reads:
+	case t.scope == scopeRead && !onlyReads(r):
 		return nil, bareError(http.StatusForbidden, mayOnlyRead)
 	}
 	return t, nil

@@ -52,7 +52,7 @@ func (w response) fail(r *http.Request, err error) {
 	if e.bare {
 		body, w.extra = fmt.Appendf(nil, "%d: %s", e.status, e.text), nil
 	}
-	if wantsJSON(r) {
+	if wantsJSON(r) || e == errLocalOnly { // Commands need its code even if they ask for text or a stream.
 		contentType = contentTypeJSON
 		body, _ = api.Marshal(api.ErrorBody{Error: e.text, Code: e.code}) // a string always encodes
 	}

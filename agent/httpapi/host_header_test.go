@@ -13,11 +13,12 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 )
 
-// asked returns a request with a Host header that came to an address of this machine.
+// asked returns a local request with a Host header that came to an address of this machine.
 func asked(host string, to net.Addr) *http.Request {
 	r := httptest.NewRequest(http.MethodGet, "/jobs", nil)
 	r.Host = host
-	return r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, to))
+	ctx := context.WithValue(r.Context(), loopbackContext{}, true)
+	return r.WithContext(context.WithValue(ctx, http.LocalAddrContextKey, to))
 }
 
 func TestHostNames(t *testing.T) {

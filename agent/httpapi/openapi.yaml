@@ -18,6 +18,9 @@ info:
     and HEAD only. A token with jobs sees only the jobs that match: others are left out or answer 404.
     Clients that send too many invalid tokens get 429.
 
+    Without tokens, a TCP listener answers only root and the agent's account, on a loopback address and without a proxy.
+    Other clients get 401 in JSON with the code local_only, unless web.anonymousScopes admits them or the path is public.
+
     With web.proxy, a request whose bearer token is the proxy's secret has the rights of the groups in its headers.
     Without a user or a listed group, it gets 403 on every route that needs a token.
 
@@ -1894,7 +1897,7 @@ components:
       additionalProperties: false
       properties:
         error: {type: string, minLength: 1}
-        code: {type: string, enum: [ran, may_have_run, ask_voter], description: "Of some errors: the firing has run, it is not known whether it has, or the agent is a confined worker."}
+        code: {type: string, enum: [ran, may_have_run, ask_voter, local_only], description: "Of some errors: the firing has run, it is not known whether it has, the agent is a confined worker, or it has no tokens and does not trust the client."}
     Health:
       type: object
       required: [ok]

@@ -78,7 +78,7 @@ func (s *Server) Apply(cfg Settings) error {
 		cfg.owners = s.ownerTokens(cfg.listen)
 	}
 	old := s.guard.Load()
-	if slices.Equal(old.tokens, cfg.tokens) && reflect.DeepEqual(old.proxy, cfg.proxy) {
+	if slices.Equal(old.tokens, cfg.tokens) && old.anonymous == cfg.anonymous && reflect.DeepEqual(old.proxy, cfg.proxy) {
 		s.guard.Store(&guard{cfg, old.streams, old.endStreams})
 	} else {
 		s.guard.Store(newGuard(cfg))

@@ -22,17 +22,18 @@ type Settings struct {
 	certFile, keyFile string // of https listeners
 	socketMode        os.FileMode
 	tokens            []token
-	proxy             *proxy     // nil: none
-	owners            []token    // Server.Apply sets them; see OwnerToken
-	hosts             *hostNames // accepted without tokens
-	open              []string   // paths that need neither token nor host, exactly as sent
+	anonymous         config.Scope // see config.Web
+	proxy             *proxy       // nil: none
+	owners            []token      // Server.Apply sets them; see OwnerToken
+	hosts             *hostNames   // accepted without tokens
+	open              []string     // paths that need neither token nor host, exactly as sent
 }
 
 // scopes maps configured scopes to permission levels. The default is scopeRead.
 var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate, config.ScopeAdmin: scopeAdmin}
 
 // NewSettings resolves the tokens of a web section; nil has none. If a token cannot be
-// resolved, the API must stay down: without it, the API would be open to everybody.
+// resolved, the API must stay down: without it, the API would answer requests that have no token.
 func NewSettings(web *config.Web, node string) (Settings, error) {
 	web = cmp.Or(web, &config.Web{})
 	out := Settings{listen: web.Listen, certFile: web.CertFile, keyFile: web.KeyFile, hosts: newHostNames(web, node), open: []string{pathHealth, pathReady}}
@@ -49,9 +50,7 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 		resolved.jobs = peer.JobPatterns(strings.Join(t.Jobs, "\n"))
 		out.tokens = append(out.tokens, resolved)
 	}
-	if web.Anonymous && out.closed() {
-		out.tokens = append(out.tokens, anonymous)
-	}
+	out.anonymous = web.Anonymous
 	if web.Metrics.Enabled && web.Metrics.Public {
 		out.open = append(out.open, pathMetrics)
 	}

@@ -12,6 +12,7 @@ rule_files:
 
 scrape_configs:
   - job_name: yacron2
+    # Prometheus needs a token with the scope read, unless the agents set web.metrics.public.
     # authorization: {credentials_file: /etc/prometheus/yacron2.token}
     static_configs:
       - targets: ["127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8082"]

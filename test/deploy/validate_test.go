@@ -154,9 +154,6 @@ func TestMigration(t *testing.T) {
 		warnings = append(warnings, d.Message)
 	}
 	want := []string{"Python logging"}
-	if os.Geteuid() == 0 {
-		want = append(want, "there is no token")
-	}
 	for _, text := range want {
 		if !strings.Contains(strings.Join(warnings, "\n"), text) {
 			t.Errorf("no warning says %q", text)

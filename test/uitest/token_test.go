@@ -1,7 +1,12 @@
 package uitest
 
 import (
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/browser"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
@@ -74,4 +79,21 @@ func TestToken(t *testing.T) {
 	for _, event := range []string{"guarded started", "guarded paused", "configuration loaded"} {
 		other.Await(event, "/"+event+" by .*work/.test(text('recent-events'))")
 	}
+}
+
+// An agent without tokens refuses a request that a proxy has forwarded. No token can help, so the page shows the fix.
+func TestAgentWithoutTokensExplainsItsRefusal(t *testing.T) {
+	t.Parallel()
+	c := start(t, testcluster.Options{Names: []string{"solo"}}, testcluster.Job{Name: "guarded", Schedule: never, Command: "true"})
+	target, err := url.Parse(c.Nodes[0].API())
+	require.NoError(t, err)
+	forwarding := httptest.NewServer(httputil.NewSingleHostReverseProxy(target)) // which adds X-Forwarded-For
+	t.Cleanup(forwarding.Close)
+
+	p := browser.Open(t, browser.Options{})
+	p.Expect(`(status 401|status of 401)`)
+	p.Visit(forwarding.URL + "/")
+	p.SeeText("alert-bar", "yacron2 token create")
+	p.Gone(tokenBox)
+	p.Gone(anyRow)
 }

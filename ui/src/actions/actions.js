@@ -36,7 +36,7 @@ async function attempt(failed, act) {
 export function askToSignIn(error) {
   if (error instanceof api.SignInError) {
     store.refresh(); // which shows the banner
-  } else if (error instanceof api.APIError && error.status === 401) {
+  } else if (error instanceof api.APIError && error.status === 401 && !(error instanceof api.LocalOnlyError)) {
     document.dispatchEvent(new CustomEvent('locked'));
   }
 }

@@ -40,6 +40,14 @@ export class SignInError extends APIError {
   }
 }
 
+/** The agent has no tokens, and does not trust this browser. The message says how to get access. */
+export class LocalOnlyError extends APIError {
+  /** @param {string} message */
+  constructor(message) {
+    super(401, message);
+  }
+}
+
 /** The token of this tab, '' without one. */
 export function token() {
   return sessionStorage.getItem(tokenKey) ?? '';
@@ -158,6 +166,9 @@ async function responseError(response) {
   let problems;
   try {
     const body = JSON.parse(text);
+    if (body.code === 'local_only') {
+      return new LocalOnlyError(body.error);
+    }
     message = body.error ?? body.reason ?? message;
     problems = body.problems;
   } catch {

@@ -119,6 +119,17 @@ function connectionAlerts() {
       },
     ];
   }
+  if (store.link === 'locked' && store.localOnly) {
+    return [
+      {
+        id: 'locked-banner',
+        kind: 'warning',
+        title: 'Access denied',
+        text: `${store.linkError}.`,
+        acts: [['Try again', reloadView]],
+      },
+    ];
+  }
   if (store.link === 'locked') {
     return [
       {

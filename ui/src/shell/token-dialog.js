@@ -60,7 +60,7 @@ export function startTokens() {
   // A request that fails late must not reopen a dialog that the user has closed.
   let wasLocked = false;
   store.on('link', () => {
-    if (store.link === 'locked' && !wasLocked) {
+    if (store.link === 'locked' && !wasLocked && !store.localOnly) {
       askToken();
     }
     wasLocked = store.link === 'locked';

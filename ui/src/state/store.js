@@ -101,6 +101,8 @@ class Store {
   /** @type {Link} */
   link = 'starting';
   linkError = '';
+  /** Whether the agent has locked the page out although it has no tokens, so that entering one cannot help. */
+  localOnly = false;
   /** Times of the last successful responses, in milliseconds of the browser's clock; 0: never. */
   jobsAt = 0;
   clusterAt = 0;
@@ -658,6 +660,7 @@ class Store {
     this.linkError = error.message;
     if (error.status === 401) {
       this.#redirected = error instanceof api.SignInError;
+      this.localOnly = error instanceof api.LocalOnlyError;
       this.#setLink('locked', error.message);
     } else if (error.status === 0 && this.link !== 'locked' && this.link !== 'paused') {
       this.#setLink('lost', error.message);
