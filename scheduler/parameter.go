@@ -126,7 +126,7 @@ func unreceivedError(j *jobspec.Job, set []jobspec.EnvVar) error {
 func recordedParameters(parameters []jobspec.EnvVar, secrets []string) *history.RunValues {
 	secrets = slices.Clone(secrets)
 	for _, v := range parameters {
-		secrets = append(secrets, v.Secrets()...)
+		secrets = append(secrets, v.Masked()...)
 	}
 	values := history.RunValues{Set: make(map[string]string)}
 	for _, v := range parameters {

@@ -95,6 +95,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 	}
 	if job.MaskSecrets {
 		spec.Secrets = func() []string { return active.secrets(host.environ) }
+		spec.MaskUncaptured = (!spec.CaptureStdout || !spec.CaptureStderr) && active.hasSecrets(spec.Env)
 	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true

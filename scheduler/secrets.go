@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -22,8 +23,8 @@ func maskedVariable(v jobspec.EnvVar, secrets []string) string {
 func classifyVariable(j *jobspec.Job, pair string) jobspec.EnvVar {
 	name, value, _ := strings.Cut(pair, "=")
 	v := jobspec.EnvVar{Key: name, Value: value}
-	if slices.Contains(j.SecretEnv, name) {
-		v.Secrecy = jobspec.SecretAlways
+	if secrecy, isSource := j.SecretEnv[name]; isSource {
+		v.Secrecy = secrecy
 		return v
 	}
 	if i := slices.IndexFunc(j.Environment, func(own jobspec.EnvVar) bool { return own.Key == name }); i >= 0 {
@@ -46,7 +47,7 @@ func readFileVariables(j *jobspec.Job, spec *run.Spec) {
 			return
 		}
 		v.Value = value
-		secrets = append(secrets, v.Secrets()...)
+		secrets = append(secrets, v.Masked()...)
 		if i := slices.Index(spec.Env, v.Key+"="); i >= 0 { // otherwise the agent sets this variable itself
 			spec.Env[i] += value
 		}
@@ -62,16 +63,41 @@ func (active *activeRun) secrets(inherited []string) (values []string) {
 	job := active.job
 	if job.Crontab == nil {
 		for _, pair := range slices.Concat(inherited, active.startedWith) {
-			values = append(values, classifyVariable(job, pair).Secrets()...)
+			values = append(values, classifyVariable(job, pair).Masked()...)
 		}
 	}
-	for _, v := range slices.Concat(job.Environment, active.received, active.parameters) {
-		values = append(values, v.Secrets()...)
+	for _, v := range active.ownVariables() {
+		values = append(values, v.Masked()...)
 	}
-	for _, hooks := range []*report.Hooks{job.OnFailure, job.OnPermanentFailure, job.OnSuccess, job.OnMiss, job.OnLate, {Healthchecks: job.Healthchecks}} {
+	for _, hooks := range hooksOf(job) {
 		values = append(values, hooks.Secrets()...)
 	}
 	return values
+}
+
+// hasSecrets reports whether a run with the environment env has a secret that could appear in its output. It reads no
+// files. An inherited variable with a doubtful name does not count, because it would affect every job of the agent.
+func (active *activeRun) hasSecrets(env []string) bool {
+	job := active.job
+	isSecret := func(v jobspec.EnvVar) bool {
+		return len(v.Masked()) > 0 || v.FromFile != "" && v.Secrecy == jobspec.SecretAlways
+	}
+	isClearSecret := func(pair string) bool {
+		v := classifyVariable(job, pair)
+		isDoubtful := v.Secrecy == jobspec.SecretByName && len(sensitive.ClearParts(v.Key, v.Value)) == 0
+		return !isDoubtful && isSecret(v) && !slices.Contains(jobspec.AgentVariables, v.Key)
+	}
+	return slices.ContainsFunc(active.ownVariables(), isSecret) || slices.ContainsFunc(hooksOf(job), (*report.Hooks).HasSecrets) ||
+		slices.ContainsFunc(env, isClearSecret)
+}
+
+// ownVariables returns the variables that the configuration or the start gives to a run.
+func (active *activeRun) ownVariables() []jobspec.EnvVar {
+	return slices.Concat(active.job.Environment, active.received, active.parameters)
+}
+
+func hooksOf(j *jobspec.Job) []*report.Hooks {
+	return []*report.Hooks{j.OnFailure, j.OnPermanentFailure, j.OnSuccess, j.OnMiss, j.OnLate, {Healthchecks: j.Healthchecks}}
 }
 
 // environOf returns the environment of an adopted run without jobspec.AgentVariables, or nothing if the

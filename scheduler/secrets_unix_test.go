@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -83,8 +85,32 @@ func TestSecretsOfVariables(t *testing.T) {
 		{Key: "SORT_KEY", Value: "shown", Secrecy: jobspec.SecretNever},
 		{Key: "CASSANDRA_KEYSPACE", Value: "shown"},
 		{Key: "LICENCE", Value: "two", Secrecy: jobspec.SecretAlways},
-		{Key: "DATABASE_URL", Value: "postgres://app:three@db"},
+		{Key: "DATABASE_URL", Value: "postgres://app:third-one@db"},
+		{Key: "PIN_KEY", Value: "guessed"},
+		{Key: "DSN", Value: "pg://app:part@db", Secrecy: jobspec.SecretAlways},
 	}}}
-	got := active.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})
-	assert.Equal(t, []string{"one", "two", "three"}, got, "secrets")
+	got := active.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=first-one", "DB_PASS=short"})
+	assert.Equal(t, []string{"first-one", "two", "third-one", "pg://app:part@db"}, got, "secrets")
+}
+
+// Only a run with a secret loses the direct connection to the agent's output.
+func TestUncapturedOutputIsMaskedOnlyWithASecret(t *testing.T) {
+	hook := &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{FromFile: "/run/hook"}}}
+	for name, c := range map[string]struct {
+		job       jobspec.Job
+		inherited string
+		want      bool
+	}{
+		"nothing":          {jobspec.Job{}, "LANG=en_GB.UTF-8", false},
+		"a doubtful name":  {jobspec.Job{}, "KEYSTORE_TYPE=long-enough", false},
+		"a clear name":     {jobspec.Job{}, "PGPASSWORD=long-enough", true},
+		"a source":         {jobspec.Job{SecretEnv: map[string]jobspec.Secrecy{"A": jobspec.SecretAlways}}, "A=x", true},
+		"a withheld value": {jobspec.Job{WithheldEnv: []string{"PGPASSWORD"}}, "PGPASSWORD=long-enough", false},
+		"a file":           {jobspec.Job{Environment: []jobspec.EnvVar{{Key: "A", FromFile: "/nonexistent", Secrecy: jobspec.SecretAlways}}}, "B=x", true},
+		"a receiver":       {jobspec.Job{OnFailure: hook}, "B=x", true},
+	} {
+		c.job.MaskSecrets = true
+		active := activeRun{job: &c.job, record: history.Run{Token: 123456789}}
+		assert.Equal(t, c.want, active.spec(runHost{environ: []string{c.inherited}}, time.Time{}).MaskUncaptured, "masking with %s", name)
+	}
 }

@@ -66,7 +66,7 @@ func hasClearSecretDefault(n *node) bool {
 	if value == "" || len(n.get("values").elements()) > 0 {
 		return false
 	}
-	return run.Mask(value, sensitive.ClearParts(n.str("name"), value)) != value
+	return len(run.LongEnoughToMask(sensitive.ClearParts(n.str("name"), value))) > 0
 }
 
 // literalSecret returns the secret that is written in a mapping of the form f, or nil.
@@ -97,12 +97,12 @@ func isBasicVariable(name string) bool {
 
 // secretVariables returns the sorted names of the agent's variables that other accounts do not inherit: those
 // referenced with fromEnvVar, and the CLI's token. sources has those that are read as secrets.
-func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
-	names := map[string]bool{"YACRON2_HTTP_TOKEN": false} // true: a source
+func secretVariables(jobs []rawJob, top *node) (all []string, sources map[string]jobspec.Secrecy) {
+	names := map[string]jobspec.Secrecy{"YACRON2_HTTP_TOKEN": jobspec.SecretByName}
 	visit := func(n *node) bool {
 		name := n.str("fromEnvVar")
 		if name != "" && !isBasicVariable(name) && secrecyOf(n) != jobspec.SecretNever {
-			names[name] = names[name] || len(asVariable(n).Secrets()) > 0
+			names[name] = sourceSecrecy(asVariable(n), names[name])
 		}
 		return !n.repeated
 	}
@@ -115,10 +115,25 @@ func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
 	}
 	top.each(visit)
 	all = slices.Sorted(maps.Keys(names))
-	for _, name := range all {
-		if names[name] {
-			sources = append(sources, name)
+	for name, secrecy := range names {
+		if secrecy == jobspec.SecretByName {
+			continue
 		}
+		if sources == nil {
+			sources = make(map[string]jobspec.Secrecy)
+		}
+		sources[name] = secrecy
 	}
 	return all, sources
+}
+
+// sourceSecrecy returns the secrecy of the agent's variable from which v is read. known results from its other readers.
+func sourceSecrecy(v jobspec.EnvVar, known jobspec.Secrecy) jobspec.Secrecy {
+	switch {
+	case v.Secrecy == jobspec.SecretAlways || known == jobspec.SecretAlways:
+		return jobspec.SecretAlways
+	case len(v.Secrets()) > 0:
+		return jobspec.SecretBySource
+	}
+	return known
 }

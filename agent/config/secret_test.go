@@ -43,9 +43,7 @@ jobs:
 	if !slices.Equal(guest.WithheldEnv, []string{"LICENCE", "PROD_DB", "YACRON2_HTTP_TOKEN"}) {
 		t.Errorf("withheld: %v", guest.WithheldEnv)
 	}
-	if !slices.Equal(guest.SecretEnv, []string{"PROD_DB"}) {
-		t.Errorf("masked: %v", guest.SecretEnv)
-	}
+	assert.Equal(t, map[string]jobspec.Secrecy{"PROD_DB": jobspec.SecretBySource}, guest.SecretEnv, "masked variables")
 }
 
 // config show and plan hide the values that the loader warns of.

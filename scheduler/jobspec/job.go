@@ -58,11 +58,11 @@ type Job struct {
 
 	CaptureStdout bool
 	CaptureStderr bool
-	SaveLimit     int      // lines retained per stream, ≥ 0
-	MaxLineLength int      // bytes without the newline, > 0
-	StreamPrefix  string   // {job_name} and {stream_name} are replaced
-	MaskSecrets   bool     // hide secrets in captured output
-	SecretEnv     []string // variables of the agent that the configuration reads secrets from
+	SaveLimit     int                // lines retained per stream, ≥ 0
+	MaxLineLength int                // bytes without the newline, > 0
+	StreamPrefix  string             // {job_name} and {stream_name} are replaced
+	MaskSecrets   bool               // hide secrets in captured output
+	SecretEnv     map[string]Secrecy // variables of the agent that the configuration reads secrets from
 
 	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
 	KeepStdout bool

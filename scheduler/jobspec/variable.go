@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // EnvVar is one environment variable set on top of the agent's environment.
@@ -35,6 +36,7 @@ const (
 	SecretByName Secrecy = iota // package sensitive decides
 	SecretAlways
 	SecretNever
+	SecretBySource // a guess, because the value is read into a variable whose name suggests a secret
 )
 
 // Secrets returns the parts of the variable's value that must not be shown.
@@ -42,10 +44,19 @@ func (v EnvVar) Secrets() []string {
 	switch v.Secrecy {
 	case SecretNever:
 		return nil
-	case SecretAlways:
+	case SecretAlways, SecretBySource:
 		return append(sensitive.Passwords(v.Value), v.Value)
 	}
 	return sensitive.Parts(v.Key, v.Value)
+}
+
+// Masked returns those Secrets that are replaced in output. A declared secret is masked at any length, but a guess
+// must not hide ordinary words.
+func (v EnvVar) Masked() []string {
+	if v.Secrecy == SecretAlways && v.Value != "" {
+		return append(run.LongEnoughToMask(sensitive.Passwords(v.Value)), v.Value)
+	}
+	return run.LongEnoughToMask(v.Secrets())
 }
 
 // ReadVariable reads a variable's value from a file. For unprivileged jobs, links are restricted, so that the

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Secret is the source of a secret; at most one field is set. It is printed, logged and marshalled
@@ -127,21 +128,31 @@ func newRedactor(secrets ...string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// Secrets returns the secrets of the receivers, as far as they can be read. It includes only the webhook headers that
-// carry credentials, because masking the others would hide texts such as application/json. h may be nil.
-func (h *Hooks) Secrets() (values []string) {
+// secretSources returns where the secrets of the receivers come from. Webhook headers are not declared as secrets, so
+// it includes only those that carry credentials and are long enough. Masking the others would hide texts such as
+// application/json.
+func (h *Hooks) secretSources() (sources []Secret) {
 	for _, d := range h.deliveries("") {
 		if d.kind == "webhook" {
 			hook := *h.Webhook
 			hook.Headers = slices.DeleteFunc(slices.Clone(hook.Headers), func(h Header) bool {
 				return !sensitive.Header(h.Name)
 			})
-			d.sources = hook.secrets()
+			d.sources = slices.DeleteFunc(hook.secrets(), func(s Secret) bool { return s != hook.URL && run.TooShortToMask(s.Value) })
 		}
-		for _, source := range d.sources {
-			if value, err := source.ResolveForReport(); err == nil {
-				values = append(values, value)
-			}
+		sources = append(sources, d.sources...)
+	}
+	return slices.DeleteFunc(sources, func(s Secret) bool { return s == Secret{} })
+}
+
+// HasSecrets reports whether a receiver has a secret, without reading any. h may be nil.
+func (h *Hooks) HasSecrets() bool { return len(h.secretSources()) > 0 }
+
+// Secrets returns the secrets of the receivers, as far as they can be read. h may be nil.
+func (h *Hooks) Secrets() (values []string) {
+	for _, source := range h.secretSources() {
+		if value, err := source.ResolveForReport(); err == nil {
+			values = append(values, value)
 		}
 	}
 	return values

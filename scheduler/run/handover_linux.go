@@ -167,6 +167,7 @@ func Resume(spec Spec, h *Handover) *Process {
 	spec.ExecutionTimeout, spec.KillTimeout, spec.Limits, spec.Nice = was.ExecutionTimeout, was.KillTimeout, was.Limits, was.Nice
 	spec.Pipefail = was.Pipefail
 	spec.SaveLimit, spec.SaveBytes, spec.MaxLineLength, spec.StreamPrefix = was.SaveLimit, was.SaveBytes, was.MaxLineLength, was.StreamPrefix
+	spec.MaskUncaptured = was.MaskUncaptured
 	p := newProcess(&spec)
 	p.result.PID, p.result.Notes = id.PID, h.Notes
 	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())

@@ -30,12 +30,12 @@ func (p *Process) prepare(l *launch) error {
 			return err
 		}
 	}
-	for tag, captured := range [...]bool{l.spec.CaptureStdout, l.spec.CaptureStderr} {
+	for tag := range streamNames {
 		if streamNames[tag] == StderrName && l.spec.MergeStderr {
 			l.files[2] = l.files[1]
 			continue
 		}
-		if captured {
+		if l.spec.captures(uint8(tag)) || l.spec.MaskUncaptured {
 			s := newStream(l.spec, uint8(tag), p)
 			if err := l.capture(1+tag, s); err != nil {
 				return err
@@ -56,9 +56,14 @@ func (s *Spec) output(tag uint8) io.Writer {
 	return s.Stdout
 }
 
+func (s *Spec) captures(tag uint8) bool { return [...]bool{s.CaptureStdout, s.CaptureStderr}[tag] }
+
+// onlyMasks reports whether a stream is read only because of MaskUncaptured.
+func (s *Spec) onlyMasks(tag uint8) bool { return s.MaskUncaptured && !s.captures(tag) }
+
 // prefix returns the format of the prefix with which a stream is re-emitted.
 func (s *Spec) prefix(tag uint8) string {
-	if s.PlainStdout && streamNames[tag] == StdoutName {
+	if s.PlainStdout && streamNames[tag] == StdoutName || s.onlyMasks(tag) {
 		return ""
 	}
 	return s.StreamPrefix

@@ -60,7 +60,7 @@ func (s *stream) endLong(terminated bool) {
 	s.spool.add(nil, true)
 	retained, logged := s.retainedOfLong(), s.spool.ends(loggedEnd)
 	s.log.mu.Lock()
-	if !s.detached {
+	if s.retains() {
 		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
 		s.recordLong()
 		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt, Shortened: true})

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// minSecret is the length of the shortest secret that is masked, in characters. Shorter ones would hide
-	// ordinary words.
+	// minSecret is the length of the shortest text that is masked without being a declared secret, in characters.
+	// Shorter ones would hide ordinary words.
 	minSecret = 8
 
 	// MaskText replaces a secret.
@@ -29,13 +29,14 @@ type masker struct {
 	covered int    // how many bytes of held belong to a secret that was masked already
 }
 
-// newMasker also masks each line of a secret by itself, because programs indent lines and change their ends.
+// newMasker masks secrets of any length. It also masks each line of a secret that is long enough, because programs
+// indent lines and change their ends.
 func newMasker(secrets []string) *masker {
 	var all []string
 	for _, secret := range secrets {
-		for _, part := range append(strings.Split(secret, "\n"), secret) {
-			if !TooShortToMask(part) {
-				all = append(all, strings.TrimSpace(part))
+		for _, part := range append(LongEnoughToMask(strings.Split(secret, "\n")), secret) {
+			if part = strings.TrimSpace(part); part != "" {
+				all = append(all, part)
 			}
 		}
 	}
@@ -47,10 +48,13 @@ func newMasker(secrets []string) *masker {
 	return m
 }
 
-// TooShortToMask reports whether Mask leaves a secret visible.
+// TooShortToMask reports whether a text is left visible if it is only a part of a secret, or only looks like one.
 func TooShortToMask(secret string) bool {
 	return utf8.RuneCountInString(strings.TrimSpace(secret)) < minSecret
 }
+
+// LongEnoughToMask removes the texts that are TooShortToMask, in place.
+func LongEnoughToMask(texts []string) []string { return slices.DeleteFunc(texts, TooShortToMask) }
 
 // Mask replaces the secrets in a text, as in the output of a run.
 func Mask(text string, secrets []string) string {

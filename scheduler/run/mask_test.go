@@ -17,7 +17,7 @@ func TestMask(t *testing.T) {
 		"\x1b[31mhunt\x1b(B\x1b[mer2hunter2!": "\x1b[31m***!",
 		"hunt\x1b[mer\x1b[":                   "hunt\x1b[mer\x1b[",
 		"hunter2hunter":                       "hunter2hunter",
-		"seven77 äöüäöüä":                     "seven77 äöüäöüä",
+		"seven77 äöüäöüä":                     "*** ***",
 		"key: " + key:                         "key: ***\n",
 		"  MIIEvQIBADAN\r\n":                  "  ***\r\n",
 		"abcd\nefgh\nabcd\n":                  "***\nabcd\n",

@@ -49,6 +49,9 @@ type Spec struct {
 	// Secrets returns the texts to replace by *** in captured output; nil: none. It is called when a stream
 	// has its first output, so that silent runs do not pay for it.
 	Secrets func() []string
+	// MaskUncaptured makes the streams that are not captured pass through this process, so that their Secrets are
+	// replaced too. Their lines are re-emitted without a prefix, and are neither retained nor recorded.
+	MaskUncaptured bool
 	// Recorder gets every captured line; it may be nil.
 	Recorder Recorder
 
@@ -60,8 +63,8 @@ type Spec struct {
 	// Both causes can call the function at the same time.
 	BeforeSignal func(Termination)
 
-	// Stdout and Stderr receive the re-emitted lines of captured streams. A stream that is not captured goes directly to
-	// its writer if that is an *os.File or a Lender, and otherwise to /dev/null. If both are Lenders, they must be the
+	// Stdout and Stderr receive the re-emitted lines of captured streams. Without MaskUncaptured, any other stream goes
+	// directly to its writer if that is an *os.File or a Lender, and otherwise to /dev/null. If both are Lenders, they must be the
 	// same one. Each Write carries whole lines. Runs share these writers, so Write must be safe for concurrent use. nil
 	// re-emits nothing. A Write that blocks holds up this run's output, but never its end; see also Shared.
 	Stdout, Stderr io.Writer

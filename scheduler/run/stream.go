@@ -48,6 +48,8 @@ type stream struct {
 	inode  uint64        // of the pipe, for Identity
 	done   chan struct{} // closed at the end of the stream
 
+	captured bool // false: the lines are only masked and re-emitted
+
 	handedOver atomic.Bool // the next agent continues the stream when the pump has ended
 
 	// Only the pump uses these.
@@ -87,6 +89,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		tempDir:  spec.TempDir,
 		secrets:  spec.Secrets,
 		record:   spec.Recorder,
+		captured: !spec.onlyMasks(tag),
 	}
 }
 
@@ -193,7 +196,7 @@ func (s *stream) hold(part []byte) {
 // line records one complete line; log.mu is held.
 func (s *stream) line(out, text []byte, terminated bool) []byte {
 	text = validText(text)
-	if !s.detached {
+	if s.retains() {
 		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
 		s.retained.add(retainedLine{text: line.Text}, terminated)
 		if s.record != nil {
@@ -208,6 +211,9 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 	// Always end the line: the next one in the shared output may belong to another run.
 	return append(out, '\n')
 }
+
+// retains reports whether new lines are kept; log.mu is held.
+func (s *stream) retains() bool { return s.captured && !s.detached }
 
 // validText replaces each byte that is not UTF-8 by U+FFFD. bytes.ToValidUTF8 would merge adjacent bytes, so its result
 // would depend on how a long line is split.
@@ -308,7 +314,7 @@ func (s *stream) result() (Stream, []string) {
 	text := s.retained.text()
 	discarded := s.retained.discarded
 	s.retained = retention{}
-	return Stream{Captured: true, Text: text, Discarded: discarded}, notes
+	return Stream{Captured: s.captured, Text: text, Discarded: discarded}, notes
 }
 
 // withoutPath strips the operation and file name from an error of package os.
