@@ -114,7 +114,10 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	}
 	configured := slices.Concat(implied, job.Environment, active.received, active.parameters)
 	env := make([]string, 0, len(inherited)+len(configured)+len(jobspec.AgentVariables))
-	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
+	env = append(env, inherited...)
+	if job.WithheldEnv != nil {
+		env = withoutVariables(env, append(jobspec.SecretNames(inherited), job.WithheldEnv...))
+	}
 	for _, v := range configured {
 		env = append(env, v.Key+"="+v.Value)
 	}

@@ -114,3 +114,10 @@ func TestUncapturedOutputIsMaskedOnlyWithASecret(t *testing.T) {
 		assert.Equal(t, c.want, active.spec(runHost{environ: []string{c.inherited}}, time.Time{}).MaskUncaptured, "masking with %s", name)
 	}
 }
+
+func TestOtherAccountInheritsNoSecret(t *testing.T) {
+	host := runHost{environ: []string{"AWS_SECRET_ACCESS_KEY=a", "DATABASE_URL=pg://app:b@db", "API_TOKEN=c", "AWS_REGION=d"}}
+	active := activeRun{job: &jobspec.Job{WithheldEnv: []string{"YACRON2_HTTP_TOKEN"}, Environment: []jobspec.EnvVar{{Key: "API_TOKEN", Value: "c"}}}}
+	got := withoutVariables(active.environment(host, time.Time{}), jobspec.AgentVariables)
+	assert.Equal(t, []string{"AWS_REGION=d", "API_TOKEN=c"}, got, "environment")
+}

@@ -96,6 +96,13 @@ jobs: [{name: a, command: "` + command + `", schedule: "@daily", user: alice}]
 	}
 }
 
+func TestWarnOfWithheldVariableWithASecretName(t *testing.T) {
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "x")
+	_, diags := loadFiles(t, testHost{root: true}, yamlFile(`jobs: [{name: a, command: "a $AWS_SECRET_ACCESS_KEY", schedule: "@daily", user: alice}]`))
+	require.Len(t, diags, 1, "diagnostics")
+	assert.Contains(t, diags[0].Message, "does not inherit AWS_SECRET_ACCESS_KEY", "warning")
+}
+
 // A long default loads. It gets a warning only if the job could not start.
 func TestLongParameterDefault(t *testing.T) {
 	for length, warnings := range map[int]int{maxVariable - 3: 0, maxVariable - 2: 1} {

@@ -15,17 +15,18 @@ import (
 // jobReader builds jobs. It holds the settings that they depend on, and what many of them share.
 type jobReader struct {
 	*decoder
-	cfg        *Config                    // the result so far
-	nodeName   string                     // see Sources
-	dataDir    string                     // see Sources
-	trial      bool                       // see Sources
-	starting   bool                       // see Sources
-	onlyJob    string                     // see Sources
-	defaultJob jobspec.Job                // with the built-in defaults
-	secretEnv  []string                   // variables of the agent that hold secrets, sorted
-	sourceEnv  map[string]jobspec.Secrecy // the subset of secretEnv that secret keys are read from
-	serviceEnv []string                   // variables of the agent that no job inherits, sorted
-	limits     definedLimits
+	cfg         *Config                    // the result so far
+	nodeName    string                     // see Sources
+	dataDir     string                     // see Sources
+	trial       bool                       // see Sources
+	starting    bool                       // see Sources
+	onlyJob     string                     // see Sources
+	defaultJob  jobspec.Job                // with the built-in defaults
+	secretEnv   []string                   // variables of the agent that hold secrets, sorted
+	sourceEnv   map[string]jobspec.Secrecy // the subset of secretEnv that secret keys are read from
+	withheldEnv []string                   // secretEnv and the variables that only look like secrets, sorted
+	serviceEnv  []string                   // variables of the agent that no job inherits, sorted
+	limits      definedLimits
 
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs

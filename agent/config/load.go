@@ -2,11 +2,13 @@ package config
 
 import (
 	"cmp"
-	"github.com/yacron2/yacron2/scheduler/run"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Sources lists the inputs of Load.
@@ -226,6 +228,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Heartbeat = receiver[Heartbeat](l.decoder, all, fileKeys, "heartbeat", nil)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
+	l.jobs.withheldEnv = slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...)))
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)
 	l.readAlerts(all)

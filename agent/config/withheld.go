@@ -10,7 +10,7 @@ import (
 
 // warnWithheld warns if the command of a job uses one of the agent's secrets, which the job does not inherit.
 func (b *jobBuilder) warnWithheld() {
-	for _, name := range b.missingVariables(b.secretEnv) {
+	for _, name := range b.missingVariables(b.withheldEnv) {
 		b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
 			"pass it on in environment: {key: "+name+", fromEnvVar: "+name+"}")
 	}

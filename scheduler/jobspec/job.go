@@ -73,7 +73,7 @@ type Job struct {
 	EnvFile          string   `json:"-"` // env_file as configured, if this node reads one for the job
 	Parameters       []Parameter
 	User, Group      *Identity
-	WithheldEnv      []string // variables of the agent that the job does not inherit
+	WithheldEnv      []string // set for a different account, which inherits neither these variables of the agent nor its SecretNames
 	RunAs            *RunAs   // nil: the agent's own user and group
 	WorkingDirectory string   // "" inherits the agent's
 	Nice             int      // as in run.Spec

@@ -2,6 +2,7 @@ package jobspec
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -57,6 +58,16 @@ func (v EnvVar) Masked() []string {
 		return append(run.LongEnoughToMask(sensitive.Passwords(v.Value)), v.Value)
 	}
 	return run.LongEnoughToMask(v.Secrets())
+}
+
+// SecretNames returns the names of the NAME=value pairs that have a secret, judging by their name and value alone.
+func SecretNames(environ []string) (names []string) {
+	for _, pair := range environ {
+		if name, value, _ := strings.Cut(pair, "="); len(sensitive.Parts(name, value)) > 0 {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // ReadVariable reads a variable's value from a file. For unprivileged jobs, links are restricted, so that the
