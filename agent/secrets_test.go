@@ -52,3 +52,20 @@ jobs:
 		}
 	}
 }
+
+func TestLoginInACommandIsMasked(t *testing.T) {
+	t.Parallel()
+	hook := webhooktest.New(t, nil)
+	a := startAgent(t, `
+defaults: {onSuccess: {report: {webhook: {url: {value: `+hook.URL+`}, body: "{{ command }}"}}}}
+jobs:
+  - {name: line, schedule: manual, command: "true https://ann:x7K@example.com/a"}
+  - {name: list, schedule: manual, command: ["true", "https://ann:x7K@example.com/a"]}
+`, "")
+	for i, job := range []string{"line", "list"} {
+		a.request("POST", "/jobs/"+job+"/start", nil)
+		_, shown := a.request("GET", "/jobs/"+job, nil)
+		assert.Contains(t, shown, "true https://***@example.com/a", "command of %s in the API", job)
+		assert.Contains(t, hook.Await(t, i+1)[i], "https://***@example.com/a", "command of %s in the report", job)
+	}
+}

@@ -13,7 +13,7 @@ type Job struct {
 	Description string `json:"description,omitempty"`
 	// Schedule is the schedule as configured. A schedule given as a map is converted to cron fields.
 	Schedule string `json:"schedule"`
-	// Command is the command line; an argument list is joined by single spaces.
+	// Command is the command line; an argument list is joined by single spaces. The login of a URL is shown as ***.
 	Command       string `json:"command"`
 	CaptureStdout bool   `json:"captureStdout"`
 	CaptureStderr bool   `json:"captureStderr"`

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
 // Limits of a Bundle.
@@ -167,7 +168,7 @@ func (b *Bundle) shown(name string) string { return filepath.Join(b.Name, filepa
 func within(out *collector, n *node, key string) string {
 	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
 	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
-		out.fail(n.pos, key, key+": "+quote(withoutLogin(n.text))+" is not within the directory that is applied",
+		out.fail(n.pos, key, key+": "+quote(sensitive.WithoutLogin(n.text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
 		return ""
 	}

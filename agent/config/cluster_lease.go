@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
 var (
@@ -108,7 +109,7 @@ func (r *clusterReader) etcd(b *node) {
 func storeURL(address string) (scheme string, err error) {
 	u, err := url.Parse(address)
 	switch {
-	case urlUserInfo().MatchString(address) || err == nil && u.User != nil:
+	case sensitive.Login().MatchString(address) || err == nil && u.User != nil:
 		return "", errors.New("the URL must not contain credentials: set them in separate configuration keys")
 	case err != nil:
 		return "", errors.New("invalid URL")

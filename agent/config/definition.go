@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -250,8 +251,8 @@ func (d *Definition) add(key, text string, hidden bool) {
 	s := Setting{Key: key, Text: text}
 	if hidden {
 		s.Text = string(mask)
-	} else if strings.Contains(text, "://") {
-		s.Text = withoutLogin(text)
+	} else {
+		s.Text = sensitive.WithoutLogin(text)
 	}
 	if s.Secret = hidden || s.Text != text; s.Secret {
 		s.meaning = d.Job.Name + "\x00" + key + "\x00" + text // equal secrets must not have equal sums

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -174,7 +175,7 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 func (x *exceptions) addFile(set *schedule.DateSet, n *node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
-		return &fileProblem{n.pos, "except", "cannot read the except file " + quote(withoutLogin(n.text)) + ": " + reason(err),
+		return &fileProblem{n.pos, "except", "cannot read the except file " + quote(sensitive.WithoutLogin(n.text)) + ": " + reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
 	at := inFile(path) // without its text: the path may lead to a secret by mistake

@@ -85,7 +85,7 @@ func derivedDefaults(j *jobspec.Job) map[string]string {
 }
 
 func (x *explainer) add(path string, n *node, text string, hidden bool) {
-	v := Value{Key: path, Text: withoutLogin(text), Hidden: hidden}
+	v := Value{Key: path, Text: sensitive.WithoutLogin(text), Hidden: hidden}
 	if hidden {
 		v.Text = string(mask)
 	}

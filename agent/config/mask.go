@@ -16,14 +16,8 @@ import (
 // if the schema allows its key at that position and does not mark the key as secret. This file defines the rules, and
 // maskScanner applies them.
 
-var (
-	// setenv matches a crontab line that sets a variable in the syntax of a shell.
-	setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-	// urlUserInfo matches the user and password of a URL. It matches up to the last @, because passwords are often
-	// not escaped. A slash normally ends the search, but not after a colon that begins a password. Digits between a
-	// colon and a slash count as a port only if the @ directly follows a slash or is part of a query.
-	urlUserInfo = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/:\[\s"']+:\d+/[^\s"'?]*[^/\s"'?]|[^/\s"']+)@`)
-)
+// setenv matches a crontab line that sets a variable in the syntax of a shell.
+var setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
 
 var mask = []rune("***")
 
@@ -140,7 +134,7 @@ func (s *source) maskedLine(line, caret int) ([]rune, int) {
 // maskSpans masks the given spans of a line, and the user and password of each URL. It also returns the new index of
 // the caret.
 func maskSpans(text string, spans []span, caret int) ([]rune, int) {
-	for _, loc := range urlUserInfo().FindAllStringIndex(text, -1) {
+	for _, loc := range sensitive.Login().FindAllStringIndex(text, -1) {
 		spans = append(spans, span{loc[0] + len("://"), loc[1] - 1})
 	}
 	slices.SortStableFunc(spans, func(a, b span) int { return a.from - b.from })
@@ -188,8 +182,5 @@ func variableAt(text string) int {
 	return len(text) - len(strings.TrimLeft(text[i+1:], " \t"))
 }
 
-// withoutLogin masks the user and password of a URL.
-func withoutLogin(url string) string { return urlUserInfo().ReplaceAllString(url, "://***@") }
-
 // quoteURL returns an address for messages, with the user info of a URL masked.
-func quoteURL(address string) string { return quote(withoutLogin(address)) }
+func quoteURL(address string) string { return quote(sensitive.WithoutLogin(address)) }

@@ -24,7 +24,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Enabled:       j.Job.Enabled,
 		Schedule:      j.Job.ScheduleText,
 		Description:   j.Job.Description,
-		Command:       commandText(j.Job.Command),
+		Command:       commandText(j.Job.Command.Masked()),
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,
 		KeepStdout:    j.Job.KeepStdout,

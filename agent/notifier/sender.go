@@ -182,8 +182,9 @@ func (r Sender) missed(e scheduler.Event) {
 
 // about returns a report with the fields that depend on the job only.
 func (r Sender) about(hook report.Hook, j *jobspec.Job) *report.Report {
+	command := j.Command.Masked()
 	return &report.Report{
-		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
+		Hook: hook, Job: j.Name, Line: command.Line, Argv: command.Argv, Shell: j.Shell,
 		Schedule: j.ScheduleText, Description: j.Description, Node: r.Node(), URL: r.link("job", j.Name),
 	}
 }

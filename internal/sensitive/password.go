@@ -53,3 +53,16 @@ func findPasswords(text string, port *regexp.Regexp) (passwords []string) {
 	}
 	return passwords
 }
+
+// Login matches the user and password of a URL. It matches up to the last @, because passwords are often
+// not escaped. A slash normally ends the search, but not after a colon that begins a password. Digits between a
+// colon and a slash count as a port only if the @ directly follows a slash or is part of a query.
+var Login = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/:\[\s"']+:\d+/[^\s"'?]*[^/\s"'?]|[^/\s"']+)@`)
+
+// WithoutLogin masks the user and password of each URL in a text. A user without a password is often a token.
+func WithoutLogin(text string) string {
+	if !strings.Contains(text, "://") {
+		return text // without a copy
+	}
+	return Login().ReplaceAllString(text, "://***@")
+}

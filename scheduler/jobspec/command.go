@@ -1,6 +1,11 @@
 package jobspec
 
-import "github.com/yacron2/yacron2/scheduler/run"
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
 
 // Command is what a job executes: either a line for the job's shell or an argument
 // vector that is executed as it is. Exactly one of the two is set.
@@ -37,4 +42,13 @@ func (j *Job) FailureRules(mode run.Pipefail) FailsWhen {
 		rules.ProducesStderr = true
 	}
 	return rules
+}
+
+// Masked returns the command as users and receivers see it, without the logins in its URLs.
+func (c Command) Masked() Command {
+	c.Line, c.Argv = sensitive.WithoutLogin(c.Line), slices.Clone(c.Argv)
+	for i, argument := range c.Argv {
+		c.Argv[i] = sensitive.WithoutLogin(argument)
+	}
+	return c
 }
