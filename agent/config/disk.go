@@ -19,8 +19,11 @@ type disk struct {
 	watched   map[string]bool   // becomes Config.Files
 	reading   func(path string) // Sources.Reading
 	safePaths map[string]bool   // see checkWriters
+	listed    map[string]bool   // the directories whose files are all read
 	staged    Staged
 	stats     memo[string, fs.FileInfo]
+
+	foundWritable bool // see checkWritable
 }
 
 func (d *disk) stat(path string) (fs.FileInfo, error) {
@@ -104,6 +107,9 @@ func readableByAll(info fs.FileInfo) bool {
 // This matters because the agent runs the file's commands. It warns about the topmost unsafe path. If
 // listed is true, the right to create files in the directory also counts.
 func (d *disk) checkWriters(path string, listed bool) bool {
+	if listed {
+		d.listed[path] = true
+	}
 	if safe, known := d.safePaths[path]; known || d.portable {
 		return safe
 	}

@@ -129,7 +129,7 @@ type loader struct {
 
 func newLoader(sources Sources) *loader {
 	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
-	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
+	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}, listed: map[string]bool{}}
 	disk.staged = sources.Staged
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
@@ -147,6 +147,7 @@ func newLoader(sources Sources) *loader {
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)
 	files := &fileReader{collector: out, disk: disk, crontab: jobs.parseCrontab, files: map[string]*file{}}
+	files.root, files.starting = host.Root(), sources.Starting
 	return &loader{decoder: d, sources: sources, files: files, jobs: jobs, cfg: cfg, inputs: inputFiles{inline: sources.Inline, texts: disk.texts}}
 }
 
@@ -234,6 +235,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.readAlerts(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
+	l.jobs.sections = all
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	if cfg.Cluster != nil && cfg.Cluster.Kubernetes != nil {

@@ -40,7 +40,7 @@
 /**
  * @typedef {object} ErrorBody
  * @property {string} error
- * @property {"ran"|"may_have_run"|"ask_voter"} [code]
+ * @property {"ran"|"may_have_run"|"ask_voter"|"local_only"} [code]
  */
 
 /**
