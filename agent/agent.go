@@ -60,6 +60,9 @@ type Agent struct {
 	leftover leftover     // for the configuration in effect
 	unpaused removedPauses
 
+	formerPeers formerPeers   // for the configuration in effect
+	peersLost   chan struct{} // schedules a check of formerPeers
+
 	dataDirIsOptional bool  // see dataDirAtStart
 	dataDirFailure    error // why the agent has given up its default data directory
 
@@ -93,7 +96,9 @@ func New(opts Options) (*Agent, error) {
 	}
 	diags = append(diags, left.diagnostics(cfg)...)
 	diags = append(diags, lostApplySection(cfg, dataDir, seen)...)
-	cfg = left.restrict(cfg, seen)
+	peers := storedPeers(dataDir).review(context.Background(), opts, cfg)
+	diags = append(diags, peers.diagnostics(cfg)...)
+	cfg = peers.restrict(left.restrict(cfg, seen))
 
 	b, err := newBase(opts, cfg, dataDir)
 	if err != nil {
@@ -106,8 +111,8 @@ func New(opts Options) (*Agent, error) {
 		previous = leftBehind(b.log, "")
 	}
 	a := &Agent{
-		base: b, seen: seen, leftover: left, previous: previous, dataDirIsOptional: optional,
-		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1),
+		base: b, seen: seen, leftover: left, formerPeers: peers, previous: previous, dataDirIsOptional: optional,
+		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1), peersLost: make(chan struct{}, 1),
 	}
 	if err := a.wire(cfg); err != nil {
 		defer a.logs.Close()
@@ -184,6 +189,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
 		a.down.push("file watch", a.watch.Stop)
+		a.startPeerWatch()
 	}
 	a.log.Info("started", "node", a.node())
 	a.web.Start() // last: clients wait at the bound addresses until every route works

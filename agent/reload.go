@@ -156,6 +156,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	}
 	a.leftover = left
 	diags = append(diags, left.diagnostics(cfg)...)
+	diags = append(diags, a.formerPeers.diagnostics(cfg)...)
 	diags = append(diags, lostApplySection(cfg, a.dataInUse, a.seen)...)
 	diags = append(diags, a.unpaused.warnings(a.clock.Now())...)
 	diags = append(diags, crontabWarnings(a.history.LastEdit(), a.clock.Now())...)
@@ -201,6 +202,8 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	if _, err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
 		return withDeletedFiles(err, old)
 	}
+	peers := a.formerPeers.review(ctx, a.opts, cfg)
+	cfg = peers.restrict(cfg)
 	web, err := httpapi.NewSettings(cfg.Web, node)
 	if err != nil {
 		return fmt.Errorf("web: %w", err)
@@ -222,7 +225,8 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	if before := a.name.Swap(&node); *before != node {
 		a.log.Info("the node name has changed", "before", *before, "node", node)
 	}
-	if old.Cluster != nil && cfg.Cluster == nil {
+	a.formerPeers = peers
+	if old.Cluster != nil && cfg.Cluster == nil && !peers.holds() {
 		a.log.Warn("the cluster section was removed: this agent runs all jobs, including jobs that other nodes also run")
 	}
 	// The agent usually notices an edit before the user runs yacron2 reload, which must still print the warnings.
@@ -264,6 +268,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	markApplyInUse(cfg, a.dataInUse)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 	a.storeCrontabAccounts(cfg)
+	a.rememberPeers(cfg.Cluster)
 }
 
 // applyMembership passes a change of the roster on to gossip. It does not reload the configuration files,

@@ -16,7 +16,7 @@ func needsCluster(j *jobspec.Job) bool {
 func (c *Config) HasClusterJobs() bool { return slices.ContainsFunc(c.Jobs, needsCluster) }
 
 // WithClusterJobsHeld returns a configuration in which the Leader and PreferLeader jobs, and those with shared limits,
-// are disabled because of a file. That file is added to Files. The job-set ID stays the same.
+// are disabled because of a file. That file is added to Files, unless it is "". The job-set ID stays the same.
 func (c *Config) WithClusterJobsHeld(file, reason string) *Config {
 	out := *c
 	out.Jobs = slices.Clone(c.Jobs)
@@ -31,7 +31,9 @@ func (c *Config) WithClusterJobsHeld(file, reason string) *Config {
 		out.Jobs[i] = &held
 		out.lackingFile = append(out.lackingFile, &held)
 	}
-	out.Files = append(slices.Clone(c.Files), absolute(file))
-	slices.Sort(out.Files)
+	if file != "" {
+		out.Files = append(slices.Clone(c.Files), absolute(file))
+		slices.Sort(out.Files)
+	}
 	return &out
 }
