@@ -77,6 +77,14 @@ func (o Options) obstacle(spec run.Spec) string {
 	return o.Machine.Obstacle(spec)
 }
 
+// host returns the local machine, or its replacement in a simulation.
+func (o Options) host() config.Host {
+	if o.Machine == nil {
+		return config.System{}
+	}
+	return o.Machine.Host()
+}
+
 // bootID calls boot.ID, or its replacement in a simulation.
 func (o Options) bootID() string {
 	if o.Machine == nil {
@@ -142,9 +150,7 @@ func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
 	s.Staged, s.DefaultDataDir = opts.Staged, opts.DefaultDataDir()
-	if opts.Machine != nil {
-		s.Host = opts.Machine.Host()
-	}
+	s.Host = opts.host()
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
 	}

@@ -103,7 +103,7 @@ func (a *Agent) fileMatters(path string) bool {
 }
 
 // reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a failed
-// reload, whose cause may lie outside the files. It reloads, too, if a job's account, the presence of sendmail or
+// reload, whose cause may lie outside the files. It reloads, too, if a job's account, the presence of sendmail or cron, or
 // the status of a former cluster has changed.
 func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	a.change.Lock()
@@ -117,7 +117,8 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
-		due = due || failed || sendmailChanged(cfg) || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
+		due = due || failed || sendmailChanged(cfg) || config.CronChanged(cfg, a.opts.host()) || accountsChanged(ctx, cfg) ||
+			left.review(ctx, a.opts) != left
 	}
 	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors

@@ -47,6 +47,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		Synced:   func() bool { return c.replicator().Synced() },
 		Shared:   func(peers int) uint64 { return c.replicator().Shared(peers) },
 		Late:     func(job string) []string { return c.alarms().Late(job) },
+		CronRuns: b.opts.host().CronRuns,
 		Durable:  b.durable(),
 		Events:   c.observe,
 

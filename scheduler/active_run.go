@@ -43,7 +43,8 @@ type supervisor struct {
 	logs      *finishedLogs
 
 	detach             chan struct{} // closed by HandOver
-	incoming, outgoing *Handover     // from the previous agent and for the next agent; may be nil
+	cron               cronCheck
+	incoming, outgoing *Handover // from the previous agent and for the next agent; may be nil
 
 	leave    chan struct{} // closed by LeaveServices
 	services *Services     // set before leave is closed

@@ -59,6 +59,8 @@ type DispatcherConfig struct {
 	// Lacks reports whether this node is not ready for a job, so that it must not take over the job's retries. It must
 	// not block. May be nil.
 	Lacks func(job string) bool
+	// CronRuns reports whether a cron daemon runs on this machine. May be nil.
+	CronRuns func() bool
 	// Durable is set if the history persists after this process exits.
 	Durable bool
 	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If

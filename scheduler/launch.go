@@ -44,6 +44,9 @@ func (s *supervisor) granted(g core.Start) {
 		}
 		return
 	}
+	if s.leaveToCron(e, job, g) {
+		return
+	}
 	v := s.reasonFor(e, g)
 	if g.Kind == core.Manual {
 		s.answered(active)

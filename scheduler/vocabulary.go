@@ -69,6 +69,7 @@ const (
 	CodeLastFailed       = outcome.CodeLastFailed
 	CodeManual           = outcome.CodeManual
 	CodePaused           = outcome.CodePaused
+	CodeCron             = outcome.CodeCron
 	CodeBootRan          = outcome.CodeBootRan
 )
 
@@ -91,6 +92,7 @@ const (
 	SkipKind       = outcome.SkipKind
 	OwedLimit      = outcome.OwedLimit
 	RunningText    = outcome.RunningText
+	CronText       = outcome.CronText
 	LastFailedText = outcome.LastFailedText
 	BlockedText    = outcome.BlockedText
 )

@@ -31,6 +31,8 @@ type machineCrontabs struct {
 	kind     crontabKind               // of the file being read
 	jobs     []rawJob
 
+	readByCron bool // cron reads the path that is being read
+
 	formerAccounts map[string]uint32 // Config.CrontabAccounts of the previous load
 }
 
@@ -40,9 +42,6 @@ func (jr *jobReader) crontabs(s *entry, defaults *node, formerAccounts map[strin
 	if runtime.GOOS == "windows" {
 		jr.fail(s.pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
-	}
-	if jr.host.CronRuns() {
-		jr.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", howToStopCron())
 	}
 	m := &machineCrontabs{jobReader: jr, formerAccounts: formerAccounts}
 	m.cfg.CrontabAccounts = map[string]uint32{}
@@ -55,6 +54,7 @@ func (jr *jobReader) crontabs(s *entry, defaults *node, formerAccounts map[strin
 	m.addJobs()
 	m.applyOverrides(s.value.get("overrides"))
 	m.acceptSystemdGuards()
+	m.reportCron(s.pos)
 	return m.jobs
 }
 
@@ -70,7 +70,9 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	root := filepath.Clean(n.text)
 	m.disk.watch(root)
 	m.cfg.Crontabs = append(m.cfg.Crontabs, root)
-	switch info, err := m.disk.stat(root); {
+	info, err := m.disk.stat(root)
+	m.readByCron = err == nil && readByCron(root, info.IsDir())
+	switch {
 	case errors.Is(err, readfile.ErrTimeout):
 		m.ignore(root, "these crontabs are not used: "+reason(err), "")
 	case err != nil:

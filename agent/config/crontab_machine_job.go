@@ -49,7 +49,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	if unnamedZone {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
-	job.Crontab = &jobspec.Crontab{Root: root, Input: e.input}
+	job.Crontab = &jobspec.Crontab{Root: root, Input: e.input, ReadByCron: m.readByCron}
 	if lookupErr == nil { // Otherwise build has disabled the job.
 		m.addSession(job.Crontab, as, user)
 	}

@@ -274,14 +274,31 @@ func TestProgramIsNoPartOfAValue(t *testing.T) {
 }
 
 // A machine whose cron still runs would start every job twice.
-func TestWarnOfCron(t *testing.T) {
-	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
-	host := berlinRoot
-	host.cron = true
-	_, diags := loadMachine(t, dir, host, "")
+func TestEntriesOfARunningCronAreHeld(t *testing.T) {
+	dir := directoryWith(t, map[string]string{"crontab": "@daily alice x\n", "cron.d/a": "@daily alice y\n", "users/alice": ""})
+	running := berlinRoot
+	running.cron = true
+	_, diags := loadMachine(t, dir, running, "")
+	assert.Empty(t, diags, "diagnostics for files that cron does not read")
+
+	link := filepath.Join(t.TempDir(), "cron.d")
+	require.NoError(t, os.Symlink(filepath.Join(dir, "cron.d"), link))
+	defer func(usual []string) { cronPaths = usual }(cronPaths)
+	cronPaths = []string{link}
+	assert.True(t, readByCron(filepath.Join(dir, "cron.d", "a"), false), "cron reads a single file of its directory")
+
+	cfg, diags := loadMachine(t, dir, running, "")
 	require.Len(t, diags, 1, "diagnostics")
-	assert.Equal(t, Warning, diags[0].Severity, "severity")
+	assert.True(t, diags[0].Ignored, "the warning should be a problem")
 	assert.Regexp(t, "^cron is running on this machine", diags[0].Message, "text of the warning")
+	assert.True(t, jobNamed(t, cfg, "a:y").Crontab.Held, "the entry that cron reads should be held")
+	assert.False(t, jobNamed(t, cfg, "crontab:x").Crontab.ReadByCron, "cron does not read the other entry")
+	assert.False(t, CronChanged(cfg, running), "cron still runs")
+	assert.True(t, CronChanged(cfg, berlinRoot), "cron has stopped")
+
+	cfg, diags = loadMachine(t, dir, berlinRoot, "")
+	assert.Empty(t, diags, "diagnostics without cron")
+	assert.True(t, CronChanged(cfg, running), "cron has started")
 }
 
 // Only cronie supports CRON_TZ. In both crons, a step larger than its field matches the field's first

@@ -237,6 +237,8 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs inspect.Runs) *api.WhyN
 		return skip("on-request", "the job is never due: its schedule is manual, so it runs only on request")
 	case len(j.After) == 0 && j.Schedule.Excludes(now, j.Location):
 		return skip(codeExcept, exceptReason(j, now))
+	case j.Crontab != nil && j.Crontab.Held:
+		return skip(scheduler.CodeCron, scheduler.CronText)
 	case job.Pause != nil:
 		return skip(scheduler.CodePaused, scheduler.PauseText(*job.Pause))
 	case job.Host != "" && !runs.Reachable(job.Host):

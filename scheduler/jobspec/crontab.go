@@ -13,6 +13,10 @@ type Crontab struct {
 	Root  string // the configured path: the crontab itself, or the directory that holds it
 	Input string // standard input: the text after the first % of the command
 
+	// ReadByCron is set if a cron daemon would start the entry too. Held is also set if cron was running when the entry
+	// was loaded. Held is only for display, because the scheduler checks again at each firing.
+	ReadByCron, Held bool
+
 	Session run.Session // limits and umask of the account
 	// Expired is the reason to give when the job is refused at or after Expires. It is empty if the account
 	// never expires.

@@ -56,6 +56,7 @@ const (
 	CodeLastFailed       = "last-failed"       // the newest run of the job did not succeed
 	CodeManual           = "manual"            // a user started the job, possibly in place of its boot run, or cancelled its retry
 	CodePaused           = "paused"            // a pause prevented the start
+	CodeCron             = "cron"              // a running cron reads the entry too
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 

@@ -18,6 +18,7 @@ const (
 	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
 	FencedText     = "it is not known whether this firing has run, because the job's stored state was lost or did not exist yet"
 	PausedText     = "the job was paused when it was due"
+	CronText       = "cron is running, and starts this entry instead of the agent"
 	BlockedText    = "a job before it did not succeed"
 	OutOfReachText = "; a node that is out of reach may have run it"
 )

@@ -39,6 +39,7 @@ func (s Skip) Reason() string { return skipTexts[s.Code] }
 
 var skipTexts = map[string]string{
 	CodePaused:           PausedText,
+	CodeCron:             CronText,
 	CodeRunning:          RunningText,
 	CodeLastFailed:       LastFailedText,
 	CodeRunningElsewhere: "the job was still running on another node",
@@ -61,6 +62,13 @@ func ReadSkips(nodeFilter string, annotations []history.Annotation) (skips []Ski
 // Replaced returns the annotation that takes the place of the record of a replaced run. requestedAt is as in core.Work.
 func Replaced(job Job, by Agent, run core.Run, requestedAt core.Time) Record {
 	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, RequestedAt: requestedAt}, CodeReplaced)
+}
+
+// LeftToCron returns the skip of a firing that a running cron starts.
+func LeftToCron(job Job, by Agent, run core.Run) Record {
+	record := skipRecord(job, by, core.Outcome{Run: run, First: run.Firing}, CodeCron)
+	record.Decision = new(DecisionOn(run).With(DecidedSkipped, CodeCron, CronText))
+	return record
 }
 
 // skipRecord returns the annotation for a skip. Work without a firing does not get an annotation. Neither does a retry,
