@@ -45,11 +45,11 @@ type ActionPage struct {
 
 // ActionQuery selects actions. Fields with their zero value do not filter the result.
 type ActionQuery struct {
-	Job               string // a name, or a pattern with *
-	Node, Action, Who string
-	From, To          time.Time // To is exclusive
-	Limit             int       // the page size, at most 1,000; 0 means 100
-	Cursor            string    // NextCursor of the page before
+	Job, Who     string // a name, or a pattern with *
+	Node, Action string
+	From, To     time.Time // To is exclusive
+	Limit        int       // the page size, at most 1,000; 0 means 100
+	Cursor       string    // NextCursor of the page before
 }
 
 // Actions returns a page of the actions on all nodes.

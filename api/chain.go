@@ -49,6 +49,11 @@ type Step struct {
 	Parameters []Parameter `json:"parameters,omitempty"`
 	// Values has the value that each parameter has got in this round, or will get.
 	Values []StepValue `json:"values,omitempty"`
+	// AllDone is set if the job runs even if jobs before it have failed.
+	AllDone bool `json:"all_done,omitempty"`
+	// Fingerprint identifies the step's newest run and the values of the round; see DecisionRequest.IfUnchanged. It is
+	// absent if there is no round, and in version 0.10.
+	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
 // StepValue is the value of a step's parameter in one round.
@@ -112,9 +117,12 @@ type DecisionRequest struct {
 	By       string  `json:"by,omitempty"`     // who decides, at most 100 characters; default: the token's name
 	Firing   Instant `json:"firing,omitzero"`  // selects the round; the default is the oldest waiting round
 	Again    bool    `json:"again,omitempty"`  // replace a rejection, or a decision that was lost with its node
+	// IfUnchanged is the Step.Fingerprint that the user has seen. If the step now has a different one, the agent refuses
+	// the decision with CodeChanged. An agent of version 0.10 refuses any request with this field.
+	IfUnchanged string `json:"if_unchanged,omitempty"`
 }
 
 // Decide approves or rejects a round of a job that awaits approval.
 func (c *Client) Decide(ctx context.Context, job string, request DecisionRequest) error {
-	return c.act(ctx, jobPath(job, "decision"), request)
+	return c.actAccepting(ctx, jobPath(job, "decision"), "application/json", request) // Only an error in JSON has a code.
 }

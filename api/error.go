@@ -24,6 +24,7 @@ const (
 	CodeMayHaveRun = "may_have_run" // it is not known whether the firing has run
 	CodeAskVoter   = "ask_voter"    // the agent is a confined worker, and the request is about more than its host
 	CodeLocalOnly  = "local_only"   // the agent has no tokens, and does not trust the client
+	CodeChanged    = "changed"      // the request has the condition if_unchanged, and its subject has changed
 )
 
 // Error is an unsuccessful response from an agent.

@@ -103,6 +103,8 @@ type Job struct {
 	FailingOn []string `json:"failing_on,omitempty"`
 	// LastError is the line of output that explains the failure of the newest run, if that run failed.
 	LastError string `json:"last_error,omitempty"`
+	// OtherPauses lists the cluster-wide pauses that apply in addition to Paused.
+	OtherPauses []Pause `json:"other_pauses,omitempty"`
 	// PausedOn lists the pauses that apply to individual nodes, sorted by node.
 	PausedOn []Pause `json:"paused_on,omitempty"`
 	// Health is the agent's overall assessment of the job.
@@ -335,6 +337,8 @@ type RunningRun struct {
 	Firing    Instant `json:"firing,omitzero"` // scheduled instant; absent if there is none
 	// Unreachable is set if the node cannot be reached. The run may have ended.
 	Unreachable bool `json:"unreachable,omitempty"`
+	// Values has the values with which the run has started.
+	Values *Values `json:"values,omitempty"`
 }
 
 // signalNames maps Linux signal numbers to names, for signals that terminate a process. The numbers are the

@@ -198,6 +198,13 @@ type FoundLine struct {
 	LogLine
 }
 
+// SearchResult is the response to GET /output with coverage=true.
+type SearchResult struct {
+	Found []FoundLine `json:"found"` // must not be nil when encoded
+	// Omissions says in sentences which output was not searched, apart from older and unfinished runs.
+	Omissions []string `json:"omissions,omitempty"`
+}
+
 // Search returns up to 100 of the newest runs of all nodes whose output contains a text, ignoring case.
 // The text must have at least 3 characters.
 func (c *Client) Search(ctx context.Context, text string) ([]FoundLine, error) {

@@ -66,7 +66,12 @@ func post[T any](ctx context.Context, c *Client, path string, content any) (T, e
 // act sends a POST request whose response is empty. A newer agent may respond with JSON. Any other body means
 // that the server is not an agent.
 func (c *Client) act(ctx context.Context, path string, content any) error {
-	body, err := c.do(ctx, http.MethodPost, path, "", content)
+	return c.actAccepting(ctx, path, "", content)
+}
+
+// actAccepting is act with an Accept header.
+func (c *Client) actAccepting(ctx context.Context, path, accept string, content any) error {
+	body, err := c.do(ctx, http.MethodPost, path, accept, content)
 	if len(body) > 0 {
 		_, err = decode[any](c.address+path, body)
 	}

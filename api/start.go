@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"net/url"
 	"time"
 )
 
@@ -59,6 +60,12 @@ func (c *Client) StartWith(ctx context.Context, job, node string, parameters map
 // error.
 func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) {
 	return post[Start](ctx, c, jobPath(job, "cancel", "node", node), nil)
+}
+
+// CancelRun is like CancelOn, but ends only one run. An empty node selects the connected agent. The request fails if
+// that node has version 0.10.
+func (c *Client) CancelRun(ctx context.Context, job, id, node string) (Start, error) {
+	return post[Start](ctx, c, jobPath(job, "runs/"+url.PathEscape(id)+"/cancel", "node", node), nil)
 }
 
 // StartFiring runs a past firing on the agent. A firing that has already run is repeated only if again is set.

@@ -14,7 +14,10 @@ func chainApproveCommand(c *command) action {
 Approves a round that is waiting for the approval job JOB, so that the following
 jobs run. If several rounds are waiting, the command asks you to choose one, or
 takes the oldest if it is not run on a terminal. yacron2 chain show lists the
-waiting rounds.`)
+waiting rounds.
+
+On a terminal, the command shows the values of the round and asks before it
+approves them. If they change meanwhile, it asks again.`)
 	at := c.flags.bound("at", "Approve or reject the round that began at this `TIME`."+dateHelp)
 	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
 	again := c.flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
@@ -34,7 +37,7 @@ waiting rounds.`)
 				return err
 			}
 		}
-		if err := c.client.Decide(ctx, c.job, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
+		if err := c.decide(ctx, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
 			return c.confirm(done, err)
 		}
 		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))
@@ -43,6 +46,51 @@ waiting rounds.`)
 		}
 		return nil
 	}
+}
+
+// decide sends a decision. On a terminal, it approves only the values that the user has seen and confirmed.
+func (c *command) decide(ctx context.Context, request api.DecisionRequest) error {
+	if !c.interactive() || request.Decision != api.Approve || request.Firing.IsZero() {
+		return c.client.Decide(ctx, c.job, request)
+	}
+	for {
+		chain, err := c.client.ChainWithArchive(ctx, c.job, request.Firing.Time)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == c.job }); i >= 0 {
+			request.IfUnchanged = chain.Steps[i].Fingerprint
+		}
+		if err := c.confirmValues(&chain); err != nil {
+			return err
+		}
+		err = c.client.Decide(ctx, c.job, request)
+		if api.CodeOf(err) != api.CodeChanged || !hasValues(&chain) {
+			return err
+		}
+		c.warnf("the round has changed since it was shown, so nothing was approved")
+	}
+}
+
+func hasValues(chain *api.Chain) bool {
+	return slices.ContainsFunc(chain.Steps, func(s api.Step) bool { return len(s.Values) > 0 })
+}
+
+// confirmValues shows the values of a round, if it has any, and returns an error unless the user approves them.
+func (c *command) confirmValues(chain *api.Chain) error {
+	if !hasValues(chain) {
+		return nil
+	}
+	c.notef("The round of %s has these values:", instantText(chain.Firing))
+	for _, step := range chain.Steps {
+		for _, v := range step.Values {
+			c.notef("  %s  %s=%s", plain(step.Name), plain(v.Name), plain(stepValueText(v, "an earlier job")))
+		}
+	}
+	if !c.agrees("Approve %s?", plain(c.job)) {
+		return failf("nothing was approved")
+	}
+	return nil
 }
 
 // chooseRound returns one of the waiting rounds: the one that the user picks on a terminal, or else the oldest.

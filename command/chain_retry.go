@@ -107,8 +107,7 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 	if !risky || !c.interactive() {
 		return nil
 	}
-	answer, _ := c.ask("Repeat it anyway? [y/N] ")
-	if !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
+	if !c.agrees("Repeat it anyway?") {
 		return failf("nothing was repeated").withHint("check on that node that the process has ended")
 	}
 	return nil

@@ -92,6 +92,12 @@ func (e *Env) interactive() bool {
 	return ok && e.Terminal(input) && e.Terminal(e.Stderr)
 }
 
+// agrees asks a question, and reports whether the answer is yes.
+func (e *Env) agrees(format string, args ...any) bool {
+	answer, _ := e.ask(format+" [y/N] ", args...)
+	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
+}
+
 // ask prints a question to standard error, and returns the answer without surrounding space. answered is false if
 // there is no input.
 func (e *Env) ask(format string, args ...any) (answer string, answered bool) {

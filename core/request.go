@@ -49,6 +49,8 @@ type Request struct {
 	// Replaces is used with Again, and holds the Work.RequestedAt of the decision that the user wants to override. A
 	// newer decision is not overridden.
 	Replaces Time
+	// IfRevision makes a decision conditional, unless it is 0. It holds the Round.Revision that the user has seen.
+	IfRevision int64 `json:",omitempty"`
 	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that
 	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
 	// itself, and so never waits for a slot.
@@ -96,6 +98,7 @@ const (
 	Unconfirmed  // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 	NoValues     // the node lacks the record of one of Request.Sources
 	CurrentFirst // the job is running or due, and a Backfill must not displace that firing
+	RoundChanged // a job of the round was repeated after Request.IfRevision
 )
 
 // Answer is the reply to a request.

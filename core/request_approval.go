@@ -26,6 +26,9 @@ func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
 	if r == nil && q.Firing > max(p.in.Now, p.state.Progress.Decided) {
 		return nil, NotWaiting // A new round would take the place of that future firing.
 	}
+	if q.IfRevision != 0 && q.IfRevision != r.Revision() {
+		return nil, RoundChanged
+	}
 	if q.Again && p.waitsForFence() {
 		return nil, stillWaiting
 	}

@@ -30,6 +30,17 @@ func (r *Round) IsOver() bool {
 	return !slices.ContainsFunc(r.Work, func(w Work) bool { return w.Phase != Settled })
 }
 
+// Revision returns a positive number that grows whenever a job of the round is repeated. r may be nil.
+func (r *Round) Revision() int64 {
+	revision := int64(1)
+	if r != nil {
+		for i := range r.Work {
+			revision += int64(r.Work[i].RequestedAt)
+		}
+	}
+	return revision
+}
+
 // earliestGrant returns the earliest time at which w could have been granted.
 func (r *Round) earliestGrant(w *Work) Time { return max(r.Firing, w.RequestedAt) + w.RetryDelays }
 

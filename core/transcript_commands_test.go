@@ -197,12 +197,15 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [again [with]] [JOB=RESULT[@[ASKED]]]...].
+// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [again [with]] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: args[1], At: w.now, Again: slices.Contains(args, "again")}
 	if slices.Contains(args, "with") {
 		q.With = []string{q.Job}
+	}
+	if slices.Contains(args, "if-not-repeated") {
+		q.IfRevision = new(Round).Revision()
 	}
 	if len(args) > 2 {
 		q.Firing = w.parseTime(args[2])
@@ -289,6 +292,6 @@ var (
 	replyNames = map[Reply]string{
 		Accepted: "accepted", NoSuchJob: "no such job", StillRunning: "still running", HasRun: "has run", MayHaveRun: "may have run",
 		NotWaiting: "not waiting", NotReached: "not reached", Unconfirmed: "unconfirmed", NoValues: "no values",
-		CurrentFirst: "current first",
+		CurrentFirst: "current first", RoundChanged: "round changed",
 	}
 )

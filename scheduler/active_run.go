@@ -204,9 +204,15 @@ func (d *Dispatcher) CancelAll() {
 // that is no longer configured. The via argument is recorded as the source of the cancellation. The error is
 // ErrUnknownJob, ErrNotRunning, or the context's error.
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
+	return d.CancelRun(ctx, name, "", via)
+}
+
+// CancelRun is like CancelJob, but cancels only the run with the given ID, unless the ID is empty.
+func (d *Dispatcher) CancelRun(ctx context.Context, name, id, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	activeRuns := d.runs.activeRunsNamed(name)
+	isOther := func(active *activeRun) bool { return id != "" && active.record.ID != id }
+	activeRuns := slices.DeleteFunc(slices.Clone(d.runs.activeRunsNamed(name)), isOther)
 	switch {
 	case len(activeRuns) == 0 && d.plan.byName[name] == nil:
 		return ErrUnknownJob

@@ -28,6 +28,8 @@ type Approval struct {
 	Again   bool   // replace a rejection, or decide a round that has stopped without asking
 	By      string // the user who decided, if known
 	Reason  string // an optional explanation
+	// IfUnchanged makes the decision conditional, unless it is empty. See Chain.Fingerprints.
+	IfUnchanged string
 }
 
 // text describes the decision, its author and its reason.
@@ -54,7 +56,7 @@ type Awaited struct {
 
 // Decide approves or rejects a waiting approval step, and returns the firing time of its round. If several
 // decisions are made, even on different nodes, the first to be stored wins. The error is ErrUnknownJob,
-// ErrDisabled, ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
+// ErrDisabled, ErrStopping, ErrNoApproval, ErrNotWaiting, ErrChanged or ErrUnconfirmed.
 func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -77,11 +79,19 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if a.At.IsZero() || (step.State != StepWaiting && !q.Again) { // The core would refuse it too.
 		return a.At, cs.notWaiting(e, a.At)
 	}
+	if err := cs.checkUnchanged(a.Job, a.At, a.IfUnchanged); err != nil {
+		return a.At, err
+	}
+	if a.IfUnchanged != "" { // The local copy of the state may be out of date, so the core checks again.
+		q.IfRevision = cs.plan.loop.Rounds(q.Chain).At(q.Firing).Revision()
+	}
 	switch cs.requests.await(ctx, q, &decision{tracked: e, record: record}) {
 	case core.Accepted:
 		return a.At, nil
 	case core.Unconfirmed:
 		return a.At, ErrUnconfirmed
+	case core.RoundChanged:
+		return a.At, ErrChanged
 	default:
 		return a.At, cs.explainRefusal(ctx, e, a.At)
 	}

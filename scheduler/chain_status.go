@@ -27,6 +27,8 @@ type Chain struct {
 	At     time.Time   // the round's firing time; zero if no round is known
 	Rounds []time.Time // the known rounds, newest first, limited by Job.RetainRounds
 	Steps  []Step      // in dependency order
+
+	revision int64 // see core.Round.Revision
 }
 
 // Chains is the part of a Dispatcher that shows, starts and approves the rounds of chains.
@@ -60,6 +62,11 @@ func (cs Chains) visibleFormerName(job string) string {
 func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+	return cs.round(name, at, archived...)
+}
+
+// round is Round while mu is held.
+func (cs Chains) round(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
 	e := cs.plan.jobOrDAG(name)
 	if e == nil {
 		return c, false
@@ -72,6 +79,7 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 	if at.IsZero() && len(c.Rounds) > 0 {
 		c.At = c.Rounds[0]
 	}
+	c.revision = open.Rounds.At(millis(c.At)).Revision()
 	known := slices.ContainsFunc(c.Rounds, c.At.Equal)
 	if open.Rounds.At(millis(c.At)) != nil {
 		shown.Records.Older = slices.Concat(archived, e.chain.keptRecords(c.At))

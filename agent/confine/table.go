@@ -82,19 +82,20 @@ var (
 		"essentials": refuse,
 	}
 	question = section{
-		"apply":   allowParts(applyQuestion),
-		"drained": allowIf(seldom), // It concerns the sender alone.
-		"jobs":    refuse,
-		"search":  refuse,
-		"among":   refuse,
-		"tail":    refuse,
-		"output":  refuse,
-		"order":   refuse,
-		"starts":  refuse,
-		"pause":   refuse,
-		"loaded":  refuse,
-		"archive": refuse,
-		"sample":  refuse,
+		"apply":      allowParts(applyQuestion),
+		"drained":    allowIf(seldom), // It concerns the sender alone.
+		"jobs":       refuse,
+		"search":     refuse,
+		"among":      refuse,
+		"tail":       refuse,
+		"output":     refuse,
+		"order":      refuse,
+		"cancel_run": refuse,
+		"starts":     refuse,
+		"pause":      refuse,
+		"loaded":     refuse,
+		"archive":    refuse,
+		"sample":     refuse,
 	}
 	applyQuestion = section{
 		"fetch":   allow,
@@ -171,6 +172,7 @@ var (
 		"output":      allow,
 		"start":       allow,
 		"no_starts":   allow,
+		"unsearched":  allow,
 		"pause":       allow,
 		"load_failed": allow,
 		"sample":      allow,

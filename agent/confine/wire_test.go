@@ -219,7 +219,7 @@ func TestRogueSendsEachReply(t *testing.T) {
 		answer.apply.error answer.apply.errors answer.apply.fetching answer.apply.job_set_id answer.apply.pending answer.apply.version answer.apply.warnings
 		answer.archive answer.archive.cursor answer.archive.more answer.archive.offered answer.archive.records
 		answer.differences answer.found answer.load_failed answer.no_starts answer.output answer.pause answer.sample answer.start
-		answer.tail mergedPlanned mergedSilences output`)
+		answer.tail answer.unsearched mergedPlanned mergedSilences output`)
 	if !slices.Equal(got, want) {
 		t.Errorf("these reach the agent: %q", got)
 	}

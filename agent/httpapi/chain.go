@@ -23,6 +23,7 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	}
 	chains := h.dispatcher.Chains.VisibleTo(tokenOf(r).filter())
 	c, _ := chains.Round(jobName(r), at)
+	fingerprints := c.Fingerprints(tokenOf(r).filter()) // without the archive, as when a condition is checked
 	h.dropPresumed(c)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
 		records, err := h.archive.RecordsOfRound(r.Context(), each(c.Steps, func(s scheduler.Step) string { return s.Job.Name }), c.At)
@@ -38,6 +39,9 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	answer := api.Chain{Name: c.Steps[0].Job.Name, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Steps: each(c.Steps, apiStep)}
 	for i := range answer.Steps {
 		answer.Steps[i].After = visibleNames(r, answer.Steps[i].After)
+		if !c.At.IsZero() {
+			answer.Steps[i].Fingerprint = fingerprints[answer.Steps[i].Name]
+		}
 	}
 	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
 	return w.json(answer)
@@ -64,7 +68,7 @@ func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
 
 func apiStep(s scheduler.Step) api.Step {
 	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: inspect.APIAwaiting(s.Awaiting)}
-	out.NeedsApproval = s.AwaitsApproval
+	out.NeedsApproval, out.AllDone = s.AwaitsApproval, s.Job.TriggerRule == jobspec.AllDone
 	out.Parameters = each(s.Job.Parameters, inspect.APIParameter)
 	out.Values = each(s.Values, func(v scheduler.StepValue) api.StepValue {
 		return api.StepValue{Name: v.Name, Value: v.Value, Origin: string(v.Origin), Secret: v.IsSecret}
@@ -125,7 +129,7 @@ func (h *controlRoutes) decide(w response, r *http.Request, name string, at time
 	request, err := readBody[struct {
 		api.DecisionRequest
 		Firing *api.Instant `json:"firing"` // nil: absent or null
-	}](r.Body, "decision, reason, by, firing and again")
+	}](r.Body, "decision, reason, by, firing, again and if_unchanged")
 	switch {
 	case err != nil:
 		return err
@@ -139,8 +143,8 @@ func (h *controlRoutes) decide(w response, r *http.Request, name string, at time
 	case at.IsZero():
 		at = request.Firing.Time
 	}
-	at, err = h.dispatcher.Chains.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
-		By: tokenOf(r).author(request.By), Reason: request.Reason, Again: request.Again})
+	at, err = h.dispatcher.Chains.VisibleTo(tokenOf(r).filter()).Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
+		By: tokenOf(r).author(request.By), Reason: request.Reason, Again: request.Again, IfUnchanged: request.IfUnchanged})
 	h.actions.keep(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
 }

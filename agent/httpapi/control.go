@@ -25,7 +25,7 @@ func runAction(q peer.RunRequest, at time.Time, answer api.Start) api.Action {
 	var details []string
 	switch {
 	case q.Cancel:
-		a.Action = "cancel"
+		a.Action, a.RunID = "cancel", q.RunID
 	case q.NewRound:
 		details = append(details, "a new round")
 	case answer.Together:
@@ -138,6 +138,9 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 	again := p.bool("again", false)
 	if p.err != nil {
 		return p.err
+	}
+	if err := h.dispatcher.Chains.VisibleTo(tokenOf(r).filter()).CheckUnchanged(jobName(r), at, p.Get("if_unchanged")); err != nil {
+		return jobError(jobName(r), err)
 	}
 	with := r.URL.Query()["with"]
 	if len(with) > 0 {
@@ -253,6 +256,12 @@ func (h *controlRoutes) giveUp(w response, r *http.Request) error {
 	}
 	h.actions.logRequest(r, name)
 	return w.json(append([]string{}, nodes...))
+}
+
+// cancelRun ends one run of a job.
+func (h *controlRoutes) cancelRun(w response, r *http.Request) error {
+	answer, err := h.dispatch(r, peer.RunRequest{Job: jobName(r), Cancel: true, RunID: r.PathValue("id")})
+	return h.respondStart(w, r, answer, err)
 }
 
 func (h *controlRoutes) cancelRetries(w response, r *http.Request) error {

@@ -384,7 +384,7 @@ paths:
         - {name: job, in: query, description: "A job name, or a pattern with *.", schema: {type: string}}
         - {name: node, in: query, description: The node through which it was done., schema: {type: string}}
         - {name: action, in: query, description: "A verb, such as pause.", schema: {type: string}}
-        - {name: who, in: query, description: The name of a token or account., schema: {type: string}}
+        - {name: who, in: query, description: "The name of a token or account, or a pattern with *.", schema: {type: string}}
         - {name: from, in: query, description: "The earliest time: 2h (ago), a date or RFC 3339.", schema: {type: string}}
         - {name: to, in: query, description: "The end, exclusive, in the same forms.", schema: {type: string}}
         - {name: limit, in: query, description: The size of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -1028,30 +1028,20 @@ paths:
       tags: [jobs]
       summary: Search the output of runs on all nodes.
       description: >
-        Case is ignored. The last 10 runs of each job are searched on each node that can be reached, for
-        two seconds at most.
+        Case is ignored. The whole stored output of the last 10 finished runs of each job is searched on
+        each node that can be reached, for two seconds at most.
       parameters:
         - {name: text, in: query, required: true, schema: {type: string, minLength: 3, maxLength: 200}}
+        - {name: coverage, in: query, description: "Answer with a SearchResult, which also says what was not searched.", schema: {type: boolean}}
       responses:
         "200":
           description: The first matching line of each run, newest first.
           content:
             application/json:
               schema:
-                type: array
-                maxItems: 100
-                items:
-                  title: FoundLine
-                  type: object
-                  required: [job, run_id, node, stream, line]
-                  additionalProperties: false
-                  properties:
-                    job: {type: string}
-                    run_id: {type: string}
-                    node: {type: string}
-                    stream: {type: string, enum: [stdout, stderr]}
-                    line: {type: string}
-                    at: {$ref: "#/components/schemas/Instant"}
+                oneOf:
+                  - {type: array, maxItems: 100, items: {$ref: "#/components/schemas/FoundLine"}}
+                  - {$ref: "#/components/schemas/SearchResult"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -1173,6 +1163,7 @@ paths:
         after it are repeated.
       parameters:
         - {name: again, in: query, description: Run it even if it has already run., schema: {type: boolean}}
+        - {name: if_unchanged, in: query, description: "The fingerprint of the step in this round. If the step now has a different one, the answer is 409 with the code changed. Version 0.10 sends no fingerprints, and ignores this parameter.", schema: {type: string}}
         - {name: with, in: query, description: "With again: other jobs of the chain to repeat, unless they are disabled. Their owners start them, and a step after several of them runs once. If an owner does not answer or has web.remoteStart off, none of them is repeated, and the answer lacks together.", schema: {type: array, items: {type: string}}}
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
@@ -1228,6 +1219,29 @@ paths:
           description: The node of each run that now counts as lost. The list is empty if there was no such run.
           content:
             application/json: {schema: {type: array, items: {type: string}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /jobs/{name}/runs/{id}/cancel:
+    parameters:
+      - {$ref: "#/components/parameters/JobName"}
+      - {name: id, in: path, required: true, description: The run_id of a run in progress., schema: {type: string, minLength: 1}}
+    post:
+      operationId: cancelRun
+      tags: [jobs]
+      summary: End one run of a job, and its retries.
+      description: The other runs of the job continue. 503 if the node has version 0.10.
+      parameters:
+        - {name: node, in: query, description: The node of the run. This node by default., schema: {type: string}}
+      responses:
+        "200":
+          description: The result. If the run is not in progress on that node, the state is failed and the code is changed.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Start"}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1897,7 +1911,7 @@ components:
       additionalProperties: false
       properties:
         error: {type: string, minLength: 1}
-        code: {type: string, enum: [ran, may_have_run, ask_voter, local_only], description: "Of some errors: the firing has run, it is not known whether it has, the agent is a confined worker, or it has no tokens and does not trust the client."}
+        code: {type: string, enum: [ran, may_have_run, ask_voter, local_only, changed], description: "Of some errors: the firing has run, it is not known whether it has, the agent is a confined worker, it has no tokens and does not trust the client, or the condition if_unchanged does not hold."}
     Health:
       type: object
       required: [ok]
@@ -2327,10 +2341,30 @@ components:
         state: {type: string, enum: [started, waiting, failed]}
         run_id: {type: string, description: Of the run in the history; absent if concurrencyPolicy prevented it.}
         reason: {type: string, description: Why it waits or did not start.}
-        code: {type: string, enum: [running, unsettled, excluded, refused], description: "Of some failures: Forbid prevents the start, the cluster did not confirm the request, the job may not run on that node, or that node accepts no requests from other nodes."}
+        code: {type: string, enum: [running, unsettled, excluded, refused, changed], description: "Of some failures: Forbid prevents the start, the cluster did not confirm the request, the job may not run on that node, or that node accepts no requests from other nodes."}
         node: {type: string, description: Where it runs.}
         firing: {$ref: "#/components/schemas/Instant"}
         together: {type: boolean, description: The jobs in the parameter with are repeated too.}
+    FoundLine:
+      type: object
+      required: [job, run_id, node, stream, line]
+      additionalProperties: false
+      properties:
+        job: {type: string}
+        run_id: {type: string}
+        node: {type: string}
+        stream: {type: string, enum: [stdout, stderr]}
+        line: {type: string}
+        partial: {type: boolean}
+        shortened: {type: boolean, description: Only a part of a long line is stored.}
+        at: {$ref: "#/components/schemas/Instant"}
+    SearchResult:
+      type: object
+      required: [found]
+      additionalProperties: false
+      properties:
+        found: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/FoundLine"}}
+        omissions: {type: array, description: "Sentences that say which output was not searched, apart from older and unfinished runs.", items: {type: string}}
     DecisionRequest:
       type: object
       required: [decision]
@@ -2341,6 +2375,7 @@ components:
         by: {type: string, maxLength: 100, description: "Who; the name of the token by default."}
         firing: {type: string, format: date-time, description: The round; the oldest that waits by default.}
         again: {type: boolean, description: "Replace a rejection, or a decision that was lost with its node."}
+        if_unchanged: {type: string, description: "The fingerprint of the step. If the step now has a different one, the answer is 409 with the code changed."}
     StartRequest:
       type: object
       additionalProperties: false
@@ -2539,6 +2574,8 @@ components:
               after: {type: array, description: The jobs before it., items: {type: string}}
               state: {type: string, enum: [waiting, running, succeeded, retrying, failed, blocked, missed, unknown, lost, skipped]}
               approval: {type: boolean, description: It runs no command and waits for a decision.}
+              all_done: {type: boolean, description: It runs even if jobs before it have failed.}
+              fingerprint: {type: string, description: "Identifies its newest run and the values of the round, for if_unchanged."}
               needs_approval: {type: boolean, description: Only that decision is missing in this round.}
               awaiting: {type: array, description: "All rounds that wait for this approval, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
               node: {type: string}
@@ -2592,6 +2629,7 @@ components:
         by: {type: string, description: Who asked for a manual start.}
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean, description: "The node cannot be reached, so that the run may have ended."}
+        values: {$ref: "#/components/schemas/Values"}
     RemovedRun:
       type: object
       description: A RunningRun with the name that its job had.
@@ -2607,6 +2645,7 @@ components:
         by: {type: string}
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean}
+        values: {$ref: "#/components/schemas/Values"}
     RunOutput:
       type: object
       required: [run_id, node, lines]
@@ -2680,6 +2719,7 @@ components:
         health: {$ref: "#/components/schemas/JobHealth"}
         host_away: {type: boolean, description: The job belongs to a host that does not answer; with scope=cluster.}
         ran_on: {type: array, minItems: 1, description: "The nodes of the last 50 runs, of a job that runs on each node; with scope=cluster.", items: {type: string}}
+        other_pauses: {type: array, minItems: 1, description: The cluster-wide pauses that apply in addition to paused., items: {$ref: "#/components/schemas/Pause"}}
         paused_on: {type: array, minItems: 1, description: The pauses of single nodes; with scope=cluster., items: {$ref: "#/components/schemas/Pause"}}
         last_error: {type: string, description: "The line of output that explains the failure of the newest run, if that run failed; with scope=cluster."}
     Runs:

@@ -84,7 +84,7 @@ func (h *plannedRoutes) withdraw(w response, r *http.Request) error {
 		return err
 	}
 	result := h.end(r, open[i])
-	h.actions.record(r, withdrawAction(open[i]), nil)
+	h.actions.record(r, withdrawAction(open[i], h.now()), nil)
 	return w.json(result)
 }
 
@@ -187,12 +187,16 @@ func planAction(p history.PlannedPeriod) api.Action {
 	return a
 }
 
-func withdrawAction(p history.PlannedPeriod) api.Action {
-	a := actionOnPeriod(p, "unsilence")
-	if p.Kind == history.PlannedPause {
+// withdrawAction describes the end of a period. If the period has not begun, nothing is resumed or unsilenced.
+func withdrawAction(p history.PlannedPeriod, now time.Time) api.Action {
+	a, verb := actionOnPeriod(p, "unsilence"), "ended"
+	switch {
+	case !p.HasBegun(now):
+		a.Action, verb = "withdraw", "withdrew"
+	case p.Kind == history.PlannedPause:
 		a.Action = "resume"
 	}
-	a.Detail = "withdrew the period that was planned from " + p.From.Format(time.RFC3339)
+	a.Detail = verb + " the " + string(p.Kind) + " that was planned from " + p.From.Format(time.RFC3339)
 	return a
 }
 

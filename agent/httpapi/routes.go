@@ -71,6 +71,7 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: known.notRemote(withJob(known, control.testReports))},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: control.cancel},
 		{method: http.MethodPost, pattern: "/jobs/{name}/lost/cancel", handler: known.notRemote(control.giveUp)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/runs/{id}/cancel", handler: alwaysJSON(control.cancelRun)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: known.notRemote(control.cancelRetries)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},

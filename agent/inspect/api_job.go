@@ -54,6 +54,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	}
 	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
 	out.Crontab = out.Host != "" && j.Job.Crontab != nil
+	out.OtherPauses = otherPauses(&j, runs)
 	out.Uses = lists.Map(j.Job.Uses, func(l history.Limit) string { return l.Name })
 	out.Parameters = lists.Map(j.Job.Parameters, APIParameter)
 	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
@@ -70,6 +71,19 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.ClusterOwner = clusterOwner(j.Job, view)
 	}
 	return out
+}
+
+// otherPauses returns the cluster-wide pauses that apply to a job in addition to JobStatus.Pause.
+func otherPauses(j *scheduler.JobStatus, runs Runs) (others []api.Pause) {
+	if j.Pause == nil {
+		return nil
+	}
+	for _, p := range runs.PausesEverywhere(j.Job.Name) {
+		if p != *j.Pause {
+			others = append(others, *APIPause(&p))
+		}
+	}
+	return others
 }
 
 // ScheduledIn returns the seconds to the next firing. There is none while the job runs, is

@@ -43,6 +43,7 @@ type History interface {
 	Host(node string) history.Host
 	HostJobs() []history.HostJob
 	PauseEverywhere(job string) *history.Pause
+	PausesEverywhere(job string) []history.Pause
 	NodePauses(job, self string) map[string]history.Pause
 }
 
@@ -122,6 +123,7 @@ func (c Runs) APIRunning(r history.Run) api.RunningRun {
 	return api.RunningRun{
 		ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
 		Unreachable: !c.Reachable(r.Node) || c.heartbeatLost(r),
+		Values:      apirecord.Values(&r),
 	}
 }
 

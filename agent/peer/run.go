@@ -26,6 +26,7 @@ type RunRequest struct {
 	Job        string            `json:"job"`
 	By         string            `json:"by"` // who asks, as in the history
 	Cancel     bool              `json:"cancel,omitempty"`
+	RunID      string            `json:"run_id,omitempty"` // limits Cancel to one run
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// Firing is a past firing, or with NewRound the instant of a manual round; zero: neither.
 	Firing   time.Time   `json:"firing,omitzero"`
@@ -42,12 +43,16 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 	if err != nil {
 		return api.Start{}, err
 	}
-	out, err := c.ask(ctx, node, request{Run: &q})
+	message := request{Run: &q}
+	if q.RunID != "" {
+		message = request{CancelRun: &q}
+	}
+	out, err := c.ask(ctx, node, message)
 	if err != nil {
 		return api.Start{}, fmt.Errorf("node %s has not answered (%w), but may still carry out the request: check the job's runs before you try again", node, err)
 	}
 	if out.Start == nil {
-		return api.Start{}, emptyReply(node)
+		return api.Start{}, ignoredRunRequest(node, q)
 	}
 	if refusesStarts && out.Start.State == api.StartFailed {
 		out.Start.Code = api.StartRefused
@@ -115,10 +120,12 @@ func (q RunRequest) exceedsToken(d *scheduler.Dispatcher) bool {
 }
 
 func (q RunRequest) cancel(ctx context.Context, d *scheduler.Dispatcher) api.Start {
-	err := d.CancelJob(ctx, q.Job, q.By)
+	err := d.CancelRun(ctx, q.Job, q.RunID, q.By)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return api.Start{State: api.StartWaiting, Reason: "termination requested; the job has until its killTimeout to exit"}
+	case errors.Is(err, scheduler.ErrNotRunning) && q.RunID != "":
+		return api.Start{State: api.StartFailed, Code: api.CodeChanged, Reason: "that run is no longer in progress"}
 	case err != nil:
 		return encodeFailure(err)
 	}

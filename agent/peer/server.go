@@ -57,7 +57,7 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 	case q.Jobs != nil:
 		return reply{Differences: new(config.Differ(s.Config().Jobs, q.Jobs))}, nil
 	case q.Search != "":
-		return reply{Found: s.search(q.Search, q.Among)}, nil
+		return s.search(q.Search, q.Among, time.Now().Add(searchTime)), nil
 	case q.Tail != nil:
 		return reply{Tail: s.tail(*q.Tail)}, nil
 	case q.Output != nil:
@@ -65,6 +65,8 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 		return reply{Output: &page}, err
 	case q.Run != nil:
 		return reply{Start: new(s.run(*q.Run))}, nil
+	case q.CancelRun != nil:
+		return reply{Start: new(s.run(*q.CancelRun))}, nil
 	case q.Starts:
 		return reply{NoStarts: s.refusesStarts()}, nil
 	case q.Pause != nil:

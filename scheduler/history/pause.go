@@ -249,19 +249,25 @@ func (s *Pauses) current(job string) (Pause, bool) {
 
 // everywhere returns the cluster-wide pause of a job, which may have expired; mu is held.
 func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
-	everywhere, decided := s.cluster[job]
-	if decided && !everywhere.Over && !s.machine.isForOtherEntry(&everywhere) {
-		p, ok = everywhere.Pause, true
-	}
-	for _, q := range s.indirectPauses(job) {
-		if q.Over || !q.Active(s.now()) || s.wasResumedAfter(job, q.Since) {
-			continue
-		}
+	for _, q := range s.allEverywhere(job) {
 		if !ok || !p.Active(s.now()) || q.endsAfter(p) {
-			p, ok = q.Pause, true
+			p, ok = q, true
 		}
 	}
 	return p, ok
+}
+
+// allEverywhere returns the cluster-wide pauses of a job. Only the first one may have expired; mu is held.
+func (s *Pauses) allEverywhere(job string) (all []Pause) {
+	if p, decided := s.cluster[job]; decided && !p.Over && !s.machine.isForOtherEntry(&p) {
+		all = append(all, p.Pause)
+	}
+	for _, p := range s.indirectPauses(job) {
+		if !p.Over && p.Active(s.now()) && !s.wasResumedAfter(job, p.Since) {
+			all = append(all, p.Pause)
+		}
+	}
+	return all
 }
 
 // indirectPauses returns the cluster-wide pauses that cover a job without being stored under its name: patterns, planned

@@ -114,7 +114,7 @@ func TestWithdrawnPauseStaysWithdrawn(t *testing.T) {
 		f.victim.start() // It has missed the withdrawal.
 		sleep(time.Until(start))
 		assert.Equal(f.t, 2, f.startsUntil(start.Add(2*time.Minute)), "starts")
-		term.expect(f.victim, "actions", 0, "planned from", "withdrew the period")
+		term.expect(f.victim, "actions", 0, "planned from", "withdraw ", "withdrew the")
 	})
 }
 

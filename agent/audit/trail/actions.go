@@ -138,5 +138,5 @@ func selects(q *api.ActionQuery, a *api.Action) bool {
 	matches := func(job string) bool { return job != "" && history.Match(q.Job, job) }
 	concerns := q.Job == "" || matches(a.Job) || matches(a.Match) || a.Match != "" && history.Match(a.Match, q.Job) ||
 		slices.ContainsFunc(slices.Concat(a.Added, a.Changed, a.Removed), matches)
-	return concerns && (q.Action == "" || q.Action == a.Action) && (q.Who == "" || q.Who == a.Who)
+	return concerns && (q.Action == "" || q.Action == a.Action) && (q.Who == "" || a.Who != "" && history.Match(q.Who, a.Who))
 }

@@ -40,7 +40,7 @@
 /**
  * @typedef {object} ErrorBody
  * @property {string} error
- * @property {"ran"|"may_have_run"|"ask_voter"|"local_only"} [code]
+ * @property {"ran"|"may_have_run"|"ask_voter"|"local_only"|"changed"} [code]
  */
 
 /**
@@ -383,10 +383,28 @@
  * @property {"started"|"waiting"|"failed"} state
  * @property {string} [run_id]
  * @property {string} [reason]
- * @property {"running"|"unsettled"|"excluded"|"refused"} [code]
+ * @property {"running"|"unsettled"|"excluded"|"refused"|"changed"} [code]
  * @property {string} [node]
  * @property {Instant} [firing]
  * @property {boolean} [together]
+ */
+
+/**
+ * @typedef {object} FoundLine
+ * @property {string} job
+ * @property {string} run_id
+ * @property {string} node
+ * @property {"stdout"|"stderr"} stream
+ * @property {string} line
+ * @property {boolean} [partial]
+ * @property {boolean} [shortened]
+ * @property {Instant} [at]
+ */
+
+/**
+ * @typedef {object} SearchResult
+ * @property {Array<FoundLine>} found
+ * @property {Array<string>} [omissions]
  */
 
 /**
@@ -396,6 +414,7 @@
  * @property {string} [by]
  * @property {string} [firing]
  * @property {boolean} [again]
+ * @property {string} [if_unchanged]
  */
 
 /**
@@ -572,6 +591,7 @@
  * @property {string} [by]
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
+ * @property {Values} [values]
  */
 
 /**
@@ -585,6 +605,7 @@
  * @property {string} [by]
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
+ * @property {Values} [values]
  */
 
 /**
@@ -640,6 +661,7 @@
  * @property {JobHealth} [health]
  * @property {boolean} [host_away]
  * @property {Array<string>} [ran_on]
+ * @property {Array<Pause>} [other_pauses]
  * @property {Array<Pause>} [paused_on]
  * @property {string} [last_error]
  */
@@ -984,6 +1006,8 @@
  * @property {Array<string>} [after]
  * @property {"waiting"|"running"|"succeeded"|"retrying"|"failed"|"blocked"|"missed"|"unknown"|"lost"|"skipped"} [state]
  * @property {boolean} [approval]
+ * @property {boolean} [all_done]
+ * @property {string} [fingerprint]
  * @property {boolean} [needs_approval]
  * @property {Array<Instant>} [awaiting]
  * @property {string} [node]
@@ -1060,16 +1084,6 @@
  * @property {number} [line]
  * @property {number} [version]
  * @property {Array<{key: string, text: string, secret?: boolean}>} values
- */
-
-/**
- * @typedef {object} FoundLine
- * @property {string} job
- * @property {string} run_id
- * @property {string} node
- * @property {"stdout"|"stderr"} stream
- * @property {string} line
- * @property {Instant} [at]
  */
 
 /**
