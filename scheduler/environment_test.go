@@ -45,7 +45,7 @@ func TestEnvironment(t *testing.T) {
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
 		"a secret that the job lists": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []jobspec.EnvVar{{Key: "A", Value: "9"}}}, &activeRun{record: history.Run{ID: "r1", Attempt: 1}}, []string{
-			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
+			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
 	} {
 		t.Run(name, func(t *testing.T) {
