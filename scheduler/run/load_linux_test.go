@@ -138,7 +138,7 @@ func TestFloodOfOneLine(t *testing.T) {
 	if grown := (memory() - before) >> 20; grown > 64 {
 		t.Errorf("memory grew by %d MiB", grown)
 	}
-	if r.Stdout.Text != "after\n" || len(r.Notes) != 1 {
+	if !strings.HasPrefix(r.Stdout.Text, "xxx") || !strings.HasSuffix(r.Stdout.Text, "x\nafter\n") || len(r.Notes) != 1 {
 		t.Errorf("stdout %.60q, notes %q", r.Stdout.Text, r.Notes)
 	}
 }

@@ -33,19 +33,22 @@ func (s *stream) takeLong(chunk []byte) []byte {
 	if s.spool != nil {
 		length += s.spool.taken
 	}
-	switch {
-	case s.skipping || length <= longLine:
+	if s.skipping || length <= longLine || s.max > 0 && s.max <= longLine {
 		return chunk
-	case s.max > 0 && length > s.max:
-		s.closeSpool()
-		s.log.mu.Lock()
-		defer s.log.mu.Unlock()
-		s.drop()
-		return chunk
-	case s.spool == nil:
+	}
+	if s.spool == nil {
 		s.spool = newSpool(s.tempDir)
 		s.spool.add(s.pending, false)
 		s.pending = nil
+	}
+	if s.max > 0 && length > s.max {
+		s.spool.add(part[:max(0, s.max-s.spool.taken)], false)
+		s.spool.partial = nil // a character that the limit has cut
+		s.endLong(true)
+		s.log.mu.Lock()
+		defer s.log.mu.Unlock()
+		s.skipRest()
+		return chunk
 	}
 	s.spool.add(part, false)
 	if terminated {

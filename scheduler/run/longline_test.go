@@ -29,12 +29,13 @@ func TestLongLines(t *testing.T) {
 		input, forwarded, retained string
 		logged                     []string
 	}{
-		"between others":  {0, 10, "a\n" + long + "\nb\n", "j:a\nj:" + long + "\nj:b\n", "a\n" + kept + "\nb\n", []string{"a", logged, "b"}},
-		"unterminated":    {0, 10, long, "j:" + long + "\n", kept, []string{logged}},
-		"not long":        {0, 10, whole + "\n", "j:" + whole + "\n", whole + "\n", []string{whole}},
-		"at the limit":    {len(long), 10, long + "\n", "j:" + long + "\n", kept + "\n", []string{logged}},
-		"above the limit": {2*len(long) - 1, 10, long + long + "\nb\n", "j:b\n", "b\n", []string{"b"}},
-		"saveLimit":       {0, 1, long + "\nb\n", "j:" + long + "\nj:b\n", "[... 1 lines dropped ...]\nb\n", []string{logged, "b"}},
+		"between others":                {0, 10, "a\n" + long + "\nb\n", "j:a\nj:" + long + "\nj:b\n", "a\n" + kept + "\nb\n", []string{"a", logged, "b"}},
+		"unterminated":                  {0, 10, long, "j:" + long + "\n", kept, []string{logged}},
+		"not long":                      {0, 10, whole + "\n", "j:" + whole + "\n", whole + "\n", []string{whole}},
+		"at the limit":                  {len(long), 10, long + "\n", "j:" + long + "\n", kept + "\n", []string{logged}},
+		"above the limit":               {len(long) + 1, 10, long + "€" + long + "\nb\n", "j:" + long + "\nj:b\n", kept + "\nb\n", []string{logged, "b"}},
+		"above the limit, but not long": {longLine, 10, whole + "x\nb\n", "j:" + whole + "\nj:b\n", whole + "\nb\n", []string{whole, "b"}},
+		"saveLimit":                     {0, 1, long + "\nb\n", "j:" + long + "\nj:b\n", "[... 1 lines dropped ...]\nb\n", []string{logged, "b"}},
 		"three": {
 			0, 10, strings.Repeat(long+"\n", 3), strings.Repeat("j:"+long+"\n", 3),
 			kept + "\n[... 1 lines dropped ...]\n" + kept + "\n", []string{logged, logged, logged},
@@ -47,7 +48,7 @@ func TestLongLines(t *testing.T) {
 				t.Errorf("forwarded %d bytes, want %d", len(forwarded), len(c.forwarded))
 			}
 			got, notes := s.result()
-			if got.Text != c.retained || (len(notes) == 1) != (name == "above the limit") {
+			if got.Text != c.retained || (len(notes) == 1) != strings.HasPrefix(name, "above the limit") {
 				t.Errorf("retained %d bytes, want %d; notes %q", len(got.Text), len(c.retained), notes)
 			}
 			if lines := log.Last(10); !slices.EqualFunc(lines, c.logged, func(l Line, text string) bool { return l.Text == text }) {

@@ -69,7 +69,7 @@ type Spec struct {
 	// re-emits nothing. A Write that blocks holds up this run's output, but never its end; see also Shared.
 	Stdout, Stderr io.Writer
 
-	// Logger gets warnings about dropped lines and pipes left open; it may be nil.
+	// Logger gets warnings about truncated lines and pipes left open; it may be nil.
 	Logger hclog.Logger
 }
 

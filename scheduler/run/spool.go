@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"unicode/utf8"
 )
 
 // spool holds one long line in a temporary file, as valid UTF-8. A line is forwarded only when it is
@@ -39,10 +38,8 @@ func (s *spool) add(part []byte, last bool) {
 	if len(s.partial) > 0 {
 		part, s.partial = append(s.partial, part...), nil
 	}
-	for i := max(0, len(part)-utf8.UTFMax+1); i < len(part) && !last; i++ {
-		if !utf8.FullRune(part[i:]) {
-			part, s.partial = part[:i], slices.Clone(part[i:])
-		}
+	if whole := wholeRunes(part); !last {
+		part, s.partial = whole, slices.Clone(part[len(whole):])
 	}
 	part = validText(part)
 	if s.err == nil {

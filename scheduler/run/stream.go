@@ -26,7 +26,7 @@ const (
 	// keepEmission is the largest buffer for re-emission that is kept.
 	keepEmission = 1 << 20
 
-	// warnLines bounds the warnings about dropped lines of one stream; the others
+	// warnLines bounds the warnings about truncated lines of one stream; the others
 	// are only counted.
 	warnLines = 20
 )
@@ -69,7 +69,7 @@ type stream struct {
 
 	// Guarded by log.mu, since a run may end while a Write is stuck.
 	retained    retention
-	tooLong     int   // lines dropped for their length
+	tooLong     int   // lines truncated for their length
 	outErr      error // why re-emission stopped
 	unforwarded bool  // some lines were not re-emitted; see Shared
 	detached    bool  // the run is over: later lines are not retained
@@ -155,7 +155,9 @@ func (s *stream) feed(out, b []byte) []byte {
 			part = b[:end]
 		}
 		if !s.skipping && s.max > 0 && len(s.pending)+len(part) > s.max {
-			s.drop()
+			s.hold(part[:max(0, s.max-len(s.pending))])
+			out = s.line(out, wholeRunes(s.pending), true)
+			s.skipRest()
 		}
 		switch {
 		case end < 0:
@@ -235,12 +237,22 @@ func (s *stream) forwards() bool {
 	return true
 }
 
-// drop skips and counts a line that is too long; log.mu is held.
-func (s *stream) drop() {
+// wholeRunes returns a text without an incomplete character at its end.
+func wholeRunes(text []byte) []byte {
+	for i := max(0, len(text)-utf8.UTFMax+1); i < len(text); i++ {
+		if !utf8.FullRune(text[i:]) {
+			return text[:i]
+		}
+	}
+	return text
+}
+
+// skipRest skips the rest of a line that is too long, and counts the line; log.mu is held.
+func (s *stream) skipRest() {
 	s.skipping, s.pending = true, nil
 	s.tooLong++
 	if s.tooLong <= warnLines {
-		s.logger.warn("dropped a line longer than maxLineLength", "stream", s.name, "max_bytes", s.max)
+		s.logger.warn("truncated a line longer than maxLineLength", "stream", s.name, "max_bytes", s.max)
 	}
 }
 
@@ -303,7 +315,7 @@ func (s *stream) result() (Stream, []string) {
 		if s.tooLong == 1 {
 			lines = "line"
 		}
-		notes = append(notes, fmt.Sprintf("%s: dropped %d %s longer than %d bytes", s.name, s.tooLong, lines, s.max))
+		notes = append(notes, fmt.Sprintf("%s: truncated %d %s longer than %d bytes", s.name, s.tooLong, lines, s.max))
 	}
 	if s.outErr != nil {
 		notes = append(notes, fmt.Sprintf("%s: forwarding stopped: %v", s.name, withoutPath(s.outErr)))

@@ -51,7 +51,7 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 			rest = after
 			if len(line) > limit {
 				tooLong++
-				continue
+				line, found = wholeRunes(line[:limit]), true
 			}
 			decoded := string(validText(line))
 			lines = append(lines, decoded)
@@ -90,25 +90,24 @@ func TestTooLongLines(t *testing.T) {
 	}
 	s, _, _ := feedAll(spec, []byte("abcd\n"+strings.Repeat("x", 150)+"\nok\nabcde\n"), cuts)
 	got, notes := s.result()
-	if got.Text != "abcd\nok\n" {
+	if got.Text != "abcd\nxxxx\nok\nabcd\n" {
 		t.Errorf("retained %q", got.Text)
 	}
 	if n := strings.Count(warnings.String(), "maxLineLength"); n != 2 {
 		t.Errorf("%d warnings for 2 lines: %s", n, warnings.String())
 	}
-	if want := []string{"stdout: dropped 2 lines longer than 4 bytes"}; !slices.Equal(notes, want) {
+	if want := []string{"stdout: truncated 2 lines longer than 4 bytes"}; !slices.Equal(notes, want) {
 		t.Errorf("notes %q, want %q", notes, want)
 	}
 	one, _, _ := feedAll(Spec{SaveLimit: 10, MaxLineLength: 4}, []byte("abcde\n"), nil)
-	if _, notes := one.result(); !slices.Equal(notes, []string{"stdout: dropped 1 line longer than 4 bytes"}) {
+	if _, notes := one.result(); !slices.Equal(notes, []string{"stdout: truncated 1 line longer than 4 bytes"}) {
 		t.Errorf("notes %q", notes)
 	}
-	// A line that is too long does not count as output.
-	s, _, _ = feedAll(spec, []byte("abcde"), nil)
-	if got, _ := s.result(); !got.Empty() {
-		t.Errorf("a dropped line counts: %+v", got)
+	s, _, _ = feedAll(spec, []byte("ab€"), nil)
+	if got, _ := s.result(); got.Text != "ab\n" {
+		t.Errorf("a line that is cut within a character is retained as %q", got.Text)
 	}
-	// A single newline does.
+	// A single newline counts as output.
 	s, _, _ = feedAll(spec, []byte("\n"), nil)
 	if got, _ := s.result(); got.Empty() || got.Text != "\n" {
 		t.Errorf("an empty line does not count: %+v", got)
