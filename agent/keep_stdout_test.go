@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
-func TestKeptOutputIsStoredButNeitherJudgedNorReported(t *testing.T) {
+func TestKeptOutputIsStoredButNotReported(t *testing.T) {
 	t.Parallel()
 	receiver := webhooktest.New(t, nil)
 	a := startAgent(t, `
@@ -16,7 +16,6 @@ jobs:
   - name: talks
     schedule: manual
     command: echo kept-line
-    failsWhen: {producesStdout: true}
     onSuccess: &hook
       report: {webhook: {url: {value: "`+receiver.URL+`"}, contentType: text/plain, body: "{{ success }} {{ stdout is none }}"}}
     onFailure: *hook

@@ -24,6 +24,7 @@ func TestResultOfARun(t *testing.T) {
 		`command: "(exit 22) | cat", shell: /bin/sh`:                      succeeded,
 		`command: "seq 1000000 | head -n 1"`:                              succeeded,
 		`command: "seq 1000000 | head -n 1 && echo next"`:                 "exited with code 141",
+		`command: "echo ERROR", failsWhen: {producesStdout: on}`:          "wrote to standard output",
 		`command: "exit 141"`:                                             "exited with code 141",
 		`command: "yes | head -n 1 >&2", failsWhen: {producesStderr: on}`: complained,
 
@@ -53,8 +54,10 @@ func TestCrontabEntriesDoNotGetPipefail(t *testing.T) {
 
 func TestConfigShowHasTheDefaultsThatDependOnOtherKeys(t *testing.T) {
 	for keys, want := range map[string]string{
-		`command: "a | b"`:                 `failsWhen.producesStderr +built in +false`,
-		`command: "a | b", shell: /bin/sh`: `failsWhen.producesStderr +built in +true`,
+		`command: "a | b"`:                                                      `failsWhen.producesStderr +built in +false`,
+		`command: "a | b", shell: /bin/sh`:                                      `failsWhen.producesStderr +built in +true`,
+		`command: a, failsWhen: {producesStdout: true}`:                         `captureStdout +built in +true`,
+		`command: a, onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}`: `maximumDelay +built in +3600`,
 	} {
 		dir := jobsDir(t, "jobs: [{name: it, schedule: manual, "+keys+"}]")
 		assert.Regexp(t, want, run(t, nil, "config", "show", "-config-dir", dir).out, "values of a job with %s", keys)

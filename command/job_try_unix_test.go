@@ -43,7 +43,7 @@ func TestJobTry(t *testing.T) {
 		"of other nodes":            {keys: "command: echo ran, nodes: [elsewhere], enabled: false", out: "ran\n"},
 		"exit code":                 {keys: "command: exit 3", code: exitFailed, err: "exited with code 3"},
 		"standard error":            {keys: "command: echo oops >&2, failsWhen: {producesStderr: true}", code: exitFailed, err: "wrote to standard error"},
-		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStderr: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
+		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStdout: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
 		"time limit":                {keys: "command: exec sleep 600, executionTimeout: 0.01", code: exitFailed, err: "timed out"},
 		"retries":                   {keys: "command: echo ran; false, onFailure: {retry: {maximumRetries: 2}}", code: exitFailed, out: "ran\n", err: "up to 2 times"},
 		"not yet":                   {keys: "command: exit 1, poll: {every: 1m, for: 4h}", code: exitFailed, err: `every 1m for up to 4h: "not yet"`},

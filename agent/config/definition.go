@@ -236,7 +236,7 @@ func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
 	switch {
 	case n == nil:
 	case n.kind == scalar:
-		if text := normalText(f, n.text); f.fallback == nil || f.explicit || text != normalText(f, *f.fallback) {
+		if text := normalText(f, n.text); f.fallback == nil || f.explicit || d.overridesImplied(path) || text != normalText(f, *f.fallback) {
 			d.add(path, text, f.sensitive)
 		}
 	case n.kind == list && !f.pairs && !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }):
@@ -245,6 +245,12 @@ func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
 		return true
 	}
 	return false
+}
+
+// overridesImplied reports whether the job would get a value other than the plain default if it omitted a key.
+func (d *Definition) overridesImplied(path string) bool {
+	j := d.Job
+	return path == "captureStdout" && j.FailsWhen.ProducesStdout || path == "onFailure.retry.maximumDelay" && j.Retry.InitialDelay > j.Retry.MaximumDelay
 }
 
 func (d *Definition) add(key, text string, hidden bool) {

@@ -79,9 +79,14 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 // derivedDefaults returns the values of those keys of a job whose default depends on other keys.
 func derivedDefaults(j *jobspec.Job) map[string]string {
 	_, mode := j.Argv()
-	return map[string]string{
+	derived := map[string]string{
+		"captureStdout":            strconv.FormatBool(j.CaptureStdout),
 		"failsWhen.producesStderr": strconv.FormatBool(j.FailureRules(mode).ProducesStderr),
 	}
+	if j.Implied.MaximumDelay {
+		derived["onFailure.retry.maximumDelay"] = strconv.FormatFloat(j.Retry.MaximumDelay.Seconds(), 'f', -1, 64)
+	}
+	return derived
 }
 
 func (x *explainer) add(path string, n *node, text string, hidden bool) {

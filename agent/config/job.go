@@ -59,12 +59,14 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.environment()
 	b.parameters()
 	b.poll()
+	b.impliedDefaults()
+	b.noteUncapturedRules()
 	b.uses()
 	b.resources()
 	b.account()
 	b.disableIfWritable()
 	b.job.SecretEnv = b.sourceEnv
-	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.get("captureStdout") == nil
+	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.get("captureStdout") == nil && !b.job.CaptureStdout
 	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv
@@ -198,8 +200,6 @@ func (b *jobBuilder) partialRetry(n *node) {
 			"to retry, add a number such as "+assignment(n, "maximumRetries", "3")+"; to keep the job without retries, add "+assignment(n, "maximumRetries", "0"))
 	case r.Interrupted && r.Maximum == 0:
 		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n, "maximumRetries")+" is 0", "set it to the number of retries")
-	case n.get("maximumDelay") == nil && r.InitialDelay > r.MaximumDelay:
-		b.note(n.get("initialDelay").pos, "onFailure.retry", "no delay is longer than "+spell(n, "maximumDelay")+", which is "+number(r.MaximumDelay.Seconds())+" seconds by default", "set that too")
 	}
 }
 

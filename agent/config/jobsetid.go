@@ -23,6 +23,9 @@ import (
 // cannot compare ids; it changes whenever the id of an unchanged job would.
 const jobSetScheme = "v1"
 
+// plainMaximumDelay stands for an omitted maximumDelay in the job-set ID.
+const plainMaximumDelay = 300 * time.Second
+
 // sharedJobs returns the jobs that are not this host's own.
 func sharedJobs(jobs []*jobspec.Job) []*jobspec.Job {
 	return slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return j.Local })
@@ -159,7 +162,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		Cluster:          j.PolicyName(),
 		Splay:            j.Splay,
 		Statsd:           j.Statsd,
-		CaptureStdout:    j.CaptureStdout,
+		CaptureStdout:    j.CaptureStdout && !j.Implied.CaptureStdout,
 		CaptureStderr:    j.CaptureStderr,
 		SaveLimit:        j.SaveLimit,
 		MaxLineLength:    j.MaxLineLength,
@@ -184,6 +187,9 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 			Interrupted:  j.Retry.Interrupted,
 			Elsewhere:    j.Retry.Elsewhere,
 		},
+	}
+	if j.Implied.MaximumDelay {
+		c.Retry.MaximumDelay = plainMaximumDelay
 	}
 	if j.Version != 0 && len(j.Nodes) > 0 {
 		c.Environment = nil // only the nodes that run the job read its env_file

@@ -127,7 +127,7 @@ jobs:
 	assert.Equal(t, 30*time.Second, plain.StartingDeadline, "default startingDeadline")
 	assert.False(t, plain.OwnDeadline, "the default deadline should not count as the job's own")
 	assert.True(t, plain.Enabled, "a job should be enabled by default")
-	assert.False(t, plain.CaptureStdout, "captureStdout should be off by default")
+	assert.True(t, plain.CaptureStdout, "producesStdout in defaults should turn captureStdout on")
 	assert.True(t, plain.CaptureStderr, "captureStderr should be on by default")
 	assert.Equal(t, 4096, plain.SaveLimit, "default saveLimit")
 	assert.Equal(t, 16<<20, plain.MaxLineLength, "default maxLineLength")

@@ -110,6 +110,8 @@ type Job struct {
 
 	SLA SLA
 
+	Implied Implied `json:"-"`
+
 	// The following fields say where outcomes are reported. A nil field disables the report.
 	OnFailure          *report.Hooks // every failed run
 	OnPermanentFailure *report.Hooks // a failed run that will not be retried
@@ -119,6 +121,12 @@ type Job struct {
 	OnApproval         *report.Hooks // a round that waits for this Approval; nil for other jobs
 	Statsd             *report.Statsd
 	Healthchecks       *report.Healthchecks // pinged at the start and end of each run; may be nil
+}
+
+// Implied marks the values that follow from other keys. The job-set ID has the plain defaults in their place.
+type Implied struct {
+	CaptureStdout bool // by FailsWhen.ProducesStdout
+	MaximumDelay  bool // by Retry.InitialDelay
 }
 
 // SLA holds limits that trigger a report when exceeded. Zero disables a limit.
