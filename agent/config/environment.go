@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -16,9 +18,10 @@ import (
 // envFile is a parsed env_file.
 type envFile struct {
 	vars    []jobspec.EnvVar
-	outside bool // found in the working directory only
+	written []string // the text before each =, if a line begins with export; see jobspec.Implied
+	outside bool     // found in the working directory only
 	// Lines with probable mistakes. Messages give only their numbers, because they may contain secrets.
-	badNames  []string // the name is empty or contains spaces, as in: export A=b
+	badNames  []string // the name is empty or contains spaces, as in: export A=$B
 	quoted    []string // the value is in quotes, which are kept
 	commented []string // a comment follows the value, and is kept
 	expanding []string // the value has a ${NAME}, which is kept
@@ -32,32 +35,39 @@ type sharedEnv struct {
 	file []jobspec.EnvVar
 	list []*node
 	vars []jobspec.EnvVar
+
+	written []string
 }
 
 // environment reads env_file, then environment on top of it. Consecutive jobs with the same inputs
 // share the result.
 func (b *jobBuilder) environment() {
-	var file []jobspec.EnvVar
+	var file envFile
 	if n := b.all.get("env_file"); n.is(scalar) {
 		file = b.envFile(n)
 	}
 	items, problems := b.all.get("environment").elements(), b.added
-	if identical(items, b.lastEnv.list) && identical(file, b.lastEnv.file) {
-		b.job.Environment = b.lastEnv.vars
+	if identical(items, b.lastEnv.list) && identical(file.vars, b.lastEnv.file) {
+		b.job.Environment, b.job.Implied.WrittenNames = b.lastEnv.vars, b.lastEnv.written
 		return
 	}
-	vars := slices.Grow(slices.Clone(file), len(items))
+	vars := slices.Grow(slices.Clone(file.vars), len(items))
 	for _, item := range items {
 		if v, ok := b.variable(item); ok {
 			vars = append(vars, v)
 		}
 	}
-	b.job.Environment = lastByKey(vars, func(v jobspec.EnvVar) string { return v.Key })
+	if file.written != nil {
+		b.job.Implied.WrittenNames = slices.Concat(file.written, lists.Map(vars[len(file.vars):], nameOfVariable))
+	}
+	b.job.Environment = lastByKey(vars, nameOfVariable)
 	if b.added == problems { // problems are counted for each job
-		b.lastEnv = sharedEnv{file, items, b.job.Environment}
+		b.lastEnv = sharedEnv{file.vars, items, b.job.Environment, b.job.Implied.WrittenNames}
 	}
 	b.noteUnexpandedPath(items) // afterwards, so that the jobs still share the environment
 }
+
+func nameOfVariable(v jobspec.EnvVar) string { return v.Key }
 
 // variable reads one entry of environment: a name with a value, or with the source of its value.
 func (b *jobBuilder) variable(item *node) (v jobspec.EnvVar, ok bool) {
@@ -112,21 +122,21 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry) {
 	}
 }
 
-// envFile returns the variables of an env_file. The path is relative to the configuration file or, as
+// envFile reads an env_file. The path is relative to the configuration file or, as
 // a fallback, to the working directory.
-func (b *jobBuilder) envFile(n *node) []jobspec.EnvVar {
+func (b *jobBuilder) envFile(n *node) envFile {
 	path := n.text
 	if path == "" {
 		b.fail(n.pos, "env_file", "env_file is blank", "remove the key")
-		return nil
+		return envFile{}
 	}
 	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
 		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
-		return nil
+		return envFile{}
 	}
 	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
 	if b.disk.portable || unused {
-		return nil
+		return envFile{}
 	}
 	if !filepath.IsAbs(path) && n.src != nil {
 		path = filepath.Join(filepath.Dir(n.src.path), path)
@@ -141,7 +151,7 @@ func (b *jobBuilder) envFile(n *node) []jobspec.EnvVar {
 		b.warn(n.pos, "env_file", "env_file "+n.text+" was found in the working directory of the agent, not next to this file",
 			"move it next to this file, or write its absolute path")
 	}
-	return f.vars
+	return f
 }
 
 // loadEnvFile reads the file that n names, and adds the warnings that are given once per file.
@@ -163,7 +173,7 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 	}
 	if len(f.badNames) > 0 {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",
-			"write NAME=value, without export and without spaces in the name")
+			"write NAME=value without spaces in the name; after export, write one variable with a literal value")
 	}
 	if f.invisible != "" {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
@@ -202,13 +212,19 @@ func isQuoted(s string) bool {
 	return len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
 }
 
-// readEnvFile reads lines of KEY=value. Nothing is quoted or expanded, and an error
+// exportLine matches a shell's "export NAME=value" if the value is literal. Any other value would be wrong without a shell,
+// such as that of PATH=$PATH:/opt/bin. The groups are the name, and the value in single quotes, in double quotes or bare.
+var exportLine = lazyregexp.New(`^export[ \t]+([A-Za-z_]\w*)=(?:'([^']*)'|"([^"$\x60\\]*)"|([^\s'"$\x60\\;&|<>()~]*))(?:[ \t]+#.*)?$`)
+
+// readEnvFile reads lines of KEY=value. Nothing is expanded, and only a value after export can be quoted. An error
 // names the line, not its content.
 func readEnvFile(path string) (f envFile, err error) {
 	text, err := readJobFile(path, MaxFileSize)
 	if err != nil {
 		return f, err
 	}
+	var written []string
+	hasExports := false
 	for i, line := range strings.Split(string(unixLines(readfile.UTF8(text))), "\n") {
 		line = strings.Trim(strings.TrimSuffix(line, "\r"), " ")
 		if readfile.Value([]byte(line)) == "" || strings.HasPrefix(line, "#") {
@@ -225,6 +241,11 @@ func readEnvFile(path string) (f envFile, err error) {
 			return f, errors.New("line " + strconv.Itoa(i+1) + " contains a NUL character")
 		}
 		v := jobspec.EnvVar{Key: strings.Trim(key, " "), Value: strings.Trim(value, " ")}
+		written = append(written, v.Key)
+		if m := exportLine().FindStringSubmatch(line); m != nil {
+			f.vars, hasExports = append(f.vars, jobspec.EnvVar{Key: m[1], Value: m[2] + m[3] + m[4]}), true
+			continue
+		}
 		if v.Key == "" || strings.ContainsAny(v.Key, " \t") {
 			f.badNames = append(f.badNames, strconv.Itoa(i+1))
 		}
@@ -247,6 +268,9 @@ func readEnvFile(path string) (f envFile, err error) {
 			f.continued = append(f.continued, strconv.Itoa(i+1))
 		}
 		f.vars = append(f.vars, v)
+	}
+	if hasExports {
+		f.written = written
 	}
 	return f, nil
 }

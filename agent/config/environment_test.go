@@ -136,3 +136,26 @@ func TestEnvFileNotesForeignSyntax(t *testing.T) {
 		})
 	}
 }
+
+func TestEnvFileWithExport(t *testing.T) {
+	cfg := mustLoad(t, testHost{},
+		yamlFile(oneJob("name: a, schedule: manual, command: x, env_file: vars.env, environment: {OWN: job}, parameters: [{name: P, default: p}]")),
+		goldenFile{"vars.env", `export A=1
+export  B="two words" # comment
+export C='$c'
+export D=
+export PATH=$PATH:/opt
+export E=1 F=2
+export OWN=file
+export P=file
+G="kept"
+`})
+	got := map[string]string{}
+	for _, v := range cfg.Jobs[0].Environment {
+		if jobspec.IsVariableName(v.Key) {
+			got[v.Key] = v.Value
+		}
+	}
+	assert.Equal(t, map[string]string{"A": "1", "B": "two words", "C": "$c", "D": "", "OWN": "job", "P": "p", "G": `"kept"`}, got, "variables")
+	assert.Equal(t, "v1:832dd47ed41a9779fd07066e629f50311e021ae3e0d3d2b96f20c0db464e3b6f", cfg.JobSetID, "the ID that 0.10.0 prints")
+}

@@ -144,9 +144,12 @@ type canonicalRetry struct {
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
 func variableNames(j *jobspec.Job) []string {
-	names := lists.Map(j.Environment, func(v jobspec.EnvVar) string { return v.Key })
+	names := lists.Map(j.Environment, nameOfVariable)
+	if written := j.Implied.WrittenNames; written != nil {
+		names = slices.Concat(written, lists.Map(j.Parameters, func(p jobspec.Parameter) string { return p.Name }))
+	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // canonicalJob converts a job. variables are its variableNames, which jobs can share. An omitted key counts with the default

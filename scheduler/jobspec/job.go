@@ -123,10 +123,15 @@ type Job struct {
 	Healthchecks       *report.Healthchecks // pinged at the start and end of each run; may be nil
 }
 
-// Implied marks the values that follow from other keys. The job-set ID has the plain defaults in their place.
+// Implied marks the values that the files do not state directly. The job-set ID has the plain defaults or the written text
+// in their place.
 type Implied struct {
 	CaptureStdout bool // by FailsWhen.ProducesStdout
 	MaximumDelay  bool // by Retry.InitialDelay
+
+	// WrittenNames lists the variables of env_file and environment as they are written, such as "export A", possibly
+	// with duplicates. It is nil unless env_file uses export.
+	WrittenNames []string
 }
 
 // SLA holds limits that trigger a report when exceeded. Zero disables a limit.
