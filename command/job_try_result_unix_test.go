@@ -63,3 +63,31 @@ func TestConfigShowHasTheDefaultsThatDependOnOtherKeys(t *testing.T) {
 		assert.Regexp(t, want, run(t, nil, "config", "show", "-config-dir", dir).out, "values of a job with %s", keys)
 	}
 }
+
+func TestMissingVariableKeepsARunFromStarting(t *testing.T) {
+	t.Setenv("PRESENT", "demo")
+	t.Setenv("EMPTY", "")
+	for source, want := range map[string]string{
+		`fromEnvVar: ABSENT`:                "",
+		`fromEnvVar: ABSENT, default: ""`:   "[]\n",
+		`fromEnvVar: ABSENT, default: all`:  "[all]\n",
+		`fromEnvVar: PRESENT, default: all`: "[demo]\n",
+		`fromEnvVar: EMPTY`:                 "[]\n",
+	} {
+		got := run(t, nil, "job", "try", "-config-dir", triedDir(t, `command: 'echo "[$TENANT]"', environment: {TENANT: {`+source+`}}`), "it")
+		assert.Equal(t, want, got.out, "output with %s", source)
+		if want == "" {
+			got.expect(t, exitFailed, nil, []string{"not started: variable TENANT: ABSENT is not set"})
+		}
+	}
+}
+
+func TestStepOutsideOfARoundNeedsItsValues(t *testing.T) {
+	dir := jobsDir(t, `
+jobs:
+  - {name: load, schedule: manual, command: exit 0}
+  - {name: announce, after: load, command: 'echo "[$ROWS]"', parameters: [{name: ROWS, from: load}]}
+`)
+	run(t, nil, "job", "try", "-config-dir", dir, "announce").expect(t, exitFailed, nil, []string{"ROWS is required"})
+	run(t, nil, "job", "try", "-config-dir", dir, "announce", "-set", "ROWS=").expect(t, exitOK, []string{"[]\n"}, []string{"success"})
+}

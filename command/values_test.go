@@ -160,12 +160,12 @@ func TestApproverSeesTheValuesThatStepsWillGet(t *testing.T) {
 	w.run("chain run build").requireCode(t, exitOK)
 	w.await("chain show build", "WAITING FOR APPROVAL")
 	w.run("chain show build").expect(t, exitOK, []string{`
-JOB     NAME       SOURCE       VALUE
-build   VERSION    -            1.4 (default)
-deploy  VERSION    from build   1.4 (default of build)
-deploy  ZONE       from build   all (default)
-deploy  API_TOKEN  -            *** (default)
-check   URL        from deploy  (not known yet)
+JOB     NAME       SOURCE                 VALUE
+build   VERSION    -                      1.4 (default)
+deploy  VERSION    from build, required   1.4 (default of build)
+deploy  ZONE       from build             all (default)
+deploy  API_TOKEN  -                      *** (default)
+check   URL        from deploy, required  (not known yet)
 `}, nil)
 }
 
@@ -184,7 +184,7 @@ func TestRoundShowsItsValuesAsText(t *testing.T) {
   - name: announce
     after: load
     command: exit 0
-    parameters: [{name: ROWS, from: load, required: true}, {name: REGION, from: load}, {name: NOTE, from: load}]
+    parameters: [{name: ROWS, from: load, required: true}, {name: REGION, from: load, default: ""}, {name: NOTE, from: load, default: ""}]
   - {name: tidy, after: announce, command: exit 0, parameters: [{name: REGION}]}
 `)
 	start := w.run("chain run load -set REGION=eu")

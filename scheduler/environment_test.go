@@ -138,3 +138,10 @@ func TestRunIDsSortByTimeAndAreUnique(t *testing.T) {
 		seen[id] = true
 	}
 }
+
+// In a cluster, the job then moves to a node that has the variable.
+func TestNodeWithoutAVariableIsNotReadyForItsJob(t *testing.T) {
+	job := &jobspec.Job{Name: "reset", Environment: []jobspec.EnvVar{{Key: "TENANT", MissingSource: "DEMO_TENANT"}}}
+	lacks := FindLacks([]*jobspec.Job{job}, run.Obstacle)
+	assert.Equal(t, "variable TENANT: DEMO_TENANT is not set in the agent's environment", lacks["reset"])
+}

@@ -47,6 +47,9 @@ func (f *lackFinder) lackOf(j *jobspec.Job) string {
 	}
 	searchPath := os.Getenv("PATH")
 	for _, v := range j.Environment {
+		if reason := v.MissingValue(); reason != "" {
+			return reason
+		}
 		if err := f.checkFile(j, v.FromFile); err != nil {
 			return "variable " + v.Key + ": " + err.Error()
 		}

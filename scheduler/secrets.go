@@ -38,6 +38,10 @@ func classifyVariable(j *jobspec.Job, pair string) jobspec.EnvVar {
 func readFileVariables(j *jobspec.Job, spec *run.Spec) {
 	var secrets []string
 	for _, v := range j.Environment {
+		if reason := v.MissingValue(); reason != "" {
+			spec.Refusal = reason
+			return
+		}
 		if v.FromFile == "" {
 			continue
 		}

@@ -146,7 +146,7 @@ func (s *supervisor) receiveValues(active *activeRun, g core.Start, values *hist
 			}
 			active.received = append(active.received, p.Variable(value.text))
 			values.Received[p.Name] = value.text
-		case p.Required && p.From != "":
+		case p.NeedsValue() && p.From != "":
 			values.BadSource = p.From
 			return fmt.Errorf("%s is required, and %s has no such value in this round; %s", p.Name, p.From, howToRepeat(p.From))
 		case p.Required:

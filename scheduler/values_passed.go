@@ -141,7 +141,7 @@ func (s *Step) offer(p *jobspec.Parameter) StepValue {
 
 func defaultOf(p *jobspec.Parameter) StepValue {
 	switch {
-	case p.Required:
+	case p.NeedsValue():
 		return StepValue{Origin: ValueUnknown}
 	case p.Secret():
 		return StepValue{Origin: ValueDefault, IsSecret: true}

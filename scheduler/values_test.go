@@ -117,16 +117,19 @@ func TestValueOfAStep(t *testing.T) {
 		want        []string
 		wantCause   string
 	}{
-		"written":                {writes: "ROWS=1", set: map[string]string{"ROWS": "2"}, want: []string{"1"}},
-		"set for the source":     {set: map[string]string{"ROWS": "2"}, loadDefault: "3", want: []string{"2"}},
-		"default of the source":  {loadDefault: "3", want: []string{"3"}},
-		"default of the step":    {step: jobspec.Parameter{Default: "4"}, want: []string{"4"}},
-		"required":               {step: jobspec.Parameter{Default: "4", Required: true}, wantCause: "ROWS is required, and load has no such value in this round; to get a new value, add -from load"},
-		"empty":                  {writes: "ROWS=", step: jobspec.Parameter{Default: "4"}, want: []string{""}},
-		"required, but empty":    {writes: "ROWS=", step: jobspec.Parameter{Required: true}, wantCause: "ROWS is required"},
-		"against the pattern":    {writes: "ROWS=many", step: jobspec.Parameter{Pattern: digits}, wantCause: `ROWS must match [0-9]+, and "many" does not`},
-		"too large to pass on":   {set: map[string]string{"ROWS": large}, wantCause: "secret or too large"},
-		"displaced by an output": {writes: "X=" + large[:900], set: map[string]string{"ROWS": large[:500]}, wantCause: "secret or too large"},
+		"written":                  {writes: "ROWS=1", set: map[string]string{"ROWS": "2"}, want: []string{"1"}},
+		"set for the source":       {set: map[string]string{"ROWS": "2"}, loadDefault: "3", want: []string{"2"}},
+		"default of the source":    {loadDefault: "3", want: []string{"3"}},
+		"default of the step":      {step: jobspec.Parameter{Default: "4"}, want: []string{"4"}},
+		"required":                 {step: jobspec.Parameter{Default: "4", Required: true}, wantCause: "ROWS is required, and load has no such value in this round; to get a new value, add -from load"},
+		"not written":              {wantCause: "ROWS is required, and load has no such value"},
+		"empty default":            {step: jobspec.Parameter{EmptyDefault: true}, want: []string{""}},
+		"empty, without a default": {writes: "ROWS=", want: []string{""}},
+		"empty":                    {writes: "ROWS=", step: jobspec.Parameter{Default: "4"}, want: []string{""}},
+		"required, but empty":      {writes: "ROWS=", step: jobspec.Parameter{Required: true}, wantCause: "ROWS is required"},
+		"against the pattern":      {writes: "ROWS=many", step: jobspec.Parameter{Pattern: digits}, wantCause: `ROWS must match [0-9]+, and "many" does not`},
+		"too large to pass on":     {set: map[string]string{"ROWS": large}, wantCause: "secret or too large"},
+		"displaced by an output":   {writes: "X=" + large[:900], set: map[string]string{"ROWS": large[:500]}, wantCause: "secret or too large"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {

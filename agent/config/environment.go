@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -85,7 +86,7 @@ func (b *jobBuilder) variable(item *node) (v jobspec.EnvVar, ok bool) {
 	case 0:
 		b.failHidden(item.pos, "environment", "this variable is missing the key value")
 	case 1:
-		b.variableSource(&v, sources[0])
+		b.variableSource(&v, sources[0], item.get("default"))
 	default:
 		either := spell(item, sources[0].key) + " or " + spell(item, sources[1].key)
 		b.failHidden(item.pos, "environment", "a variable has either "+either+", not both")
@@ -93,9 +94,12 @@ func (b *jobBuilder) variable(item *node) (v jobspec.EnvVar, ok bool) {
 	return v, true
 }
 
-// variableSource reads the key value, fromEnvVar or fromFile of a variable.
-func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry) {
+// variableSource reads the key value, fromEnvVar or fromFile of a variable. fallback is its key default, and may be nil.
+func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry, fallback *node) {
 	n := source.value
+	if fallback != nil && source.key != "fromEnvVar" {
+		b.failHidden(fallback.pos, "environment", "only a variable with "+spell(n, "fromEnvVar")+" can have a default")
+	}
 	switch source.key {
 	case "value":
 		v.Value = n.text
@@ -103,11 +107,7 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry) {
 			b.failHidden(n.pos, "environment", "the value of this variable contains a NUL character")
 		}
 	case "fromEnvVar":
-		var set bool
-		v.Value, set = os.LookupEnv(n.text)
-		if !set && !b.disk.portable {
-			b.warn(n.pos, "environment", "the agent has no variable "+quote(n.text)+": "+quote(v.Key)+" is empty in the job", "set it in the agent's environment")
-		}
+		b.copyVariable(v, n, fallback)
 	case "fromFile":
 		v.FromFile = n.text
 		switch {
@@ -119,6 +119,24 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry) {
 		default:
 			b.disk.warnIfPublic(n, "environment", n.text, true)
 		}
+	}
+}
+
+// copyVariable gives v the value of the agent's variable that name refers to, or else that of fallback, which may be nil.
+func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *node) {
+	if strings.Contains(textOr(fallback, ""), "\x00") {
+		b.failHidden(fallback.pos, "environment", "the default of this variable contains a NUL character")
+	}
+	value, isSet := os.LookupEnv(name.text)
+	switch {
+	case isSet:
+		v.Value = value
+	case fallback != nil:
+		v.Value = fallback.text
+	case !b.disk.portable:
+		v.MissingSource = cmp.Or(name.text, `""`)
+		b.warn(name.pos, "environment", "the agent has no variable "+quote(name.text)+", so the job cannot start",
+			"set it in the agent's environment, or give "+quote(v.Key)+" a default")
 	}
 }
 

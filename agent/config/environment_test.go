@@ -73,8 +73,10 @@ job "own" {
 
 func TestVariablesThatAreNotSet(t *testing.T) {
 	for entry, want := range map[string]string{
-		"{key: A, fromEnvVar: NOT_SET_ANYWHERE}":  `warning: job "a": the agent has no variable "NOT_SET_ANYWHERE": "A" is empty in the job`,
-		"{key: A, value: hunter2, fromEnvVar: B}": `error: job "a": a variable has either value or fromEnvVar, not both`,
+		"{key: A, fromEnvVar: NOT_SET_ANYWHERE}":        `warning: job "a": the agent has no variable "NOT_SET_ANYWHERE", so the job cannot start`,
+		"{key: A, value: b, default: hunter2}":          `error: job "a": only a variable with fromEnvVar can have a default`,
+		`{key: A, fromEnvVar: B, default: "hunter2\0"}`: `the default of this variable contains a NUL character`,
+		"{key: A, value: hunter2, fromEnvVar: B}":       `error: job "a": a variable has either value or fromEnvVar, not both`,
 		"{key: A}": `error: job "a": this variable is missing the key value`,
 	} {
 		_, ds := Load(Sources{Inline: []Inline{{Name: "a.yaml", Text: "jobs:\n  - name: a\n    command: x\n    schedule: \"@daily\"\n    environment: [" + entry + "]\n"}}, Host: testHost{}})
@@ -158,4 +160,16 @@ G="kept"
 	}
 	assert.Equal(t, map[string]string{"A": "1", "B": "two words", "C": "$c", "D": "", "OWN": "job", "P": "p", "G": `"kept"`}, got, "variables")
 	assert.Equal(t, "v1:832dd47ed41a9779fd07066e629f50311e021ae3e0d3d2b96f20c0db464e3b6f", cfg.JobSetID, "the ID that 0.10.0 prints")
+}
+
+func TestDefaultOfAVariableInHCL(t *testing.T) {
+	cfg := mustLoad(t, testHost{}, goldenFile{"a.hcl", `job "a" {
+  command  = "x"
+  schedule = "manual"
+  environment {
+    A = { value = env("NOT_SET_ANYWHERE"), default = "" }
+    B = env("NOT_SET_ANYWHERE")
+  }
+}`})
+	assert.Equal(t, []jobspec.EnvVar{{Key: "A"}, {Key: "B", MissingSource: "NOT_SET_ANYWHERE"}}, cfg.Jobs[0].Environment)
 }

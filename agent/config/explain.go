@@ -142,6 +142,7 @@ func walk(path string, f *field, n *node, visit visitor) {
 			name := path + "." + item.str("key")
 			visit(name, f.elem.key("value"), item.get("value"))
 			visit(name+".fromEnvVar", f.elem.key("fromEnvVar"), item.get("fromEnvVar"))
+			visit(name+".default", f.elem.key("default"), item.get("default"))
 			visit(name+".fromFile", f.elem.key("fromFile"), item.get("fromFile"))
 			visit(name+".secret", secretFlag, item.get("secret"))
 		}

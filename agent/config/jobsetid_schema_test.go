@@ -43,6 +43,7 @@ var keyNeighbours = map[string]string{
 	"splay":                  `{"clusterPolicy": "EveryNode"}`,
 	"environment.*":          `{"key": "A", "value": "a"}`,
 	"environment.fromEnvVar": `{"value": null}`,
+	"environment.default":    `{"value": null, "fromEnvVar": "B"}`,
 	"environment.fromFile":   `{"value": null}`,
 	"parameters.*":           `{"name": "A", "default": "1"}`,
 	"parameters":             `{"schedule": null, "after": ["first", "second"]}`,

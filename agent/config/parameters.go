@@ -50,6 +50,7 @@ func (b *jobBuilder) parameters() {
 			b.requiredParameter(&p, v)
 		}
 		if v := item.get("default"); v != nil {
+			p.EmptyDefault = p.Default == ""
 			if err := p.Check(p.Default); err != nil {
 				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
 			}
@@ -76,14 +77,11 @@ func (b *jobBuilder) parameters() {
 // noteInvalidEmptyValue notes a parameter without a default if a run can get an empty value that the parameter forbids.
 func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at pos) {
 	err := p.Check("")
-	if err == nil || p.Required || !b.startsByItself() {
+	if err == nil || p.NeedsValue() || !b.startsByItself() {
 		return
 	}
-	when, hint := "scheduled runs get an empty value", "set a default, or write schedule: manual"
-	if p.From != "" {
-		when, hint = "if "+quote(p.From)+" does not supply it, the step gets an empty value", "set required: true to fail the step instead, or set a default"
-	}
-	b.note(at, "parameters.default", p.Name+" has no default, so "+when+", which is not valid: "+err.Error(), hint)
+	b.note(at, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
+		"set a default, or write schedule: manual")
 }
 
 // startsByItself reports whether the job has runs that no user starts.

@@ -10,25 +10,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestInvalidEmptyValueFromAnEarlierJobIsNoted(t *testing.T) {
-	noted := func(rule string) []string {
-		return []string{`announce: ROWS has no default, so if "load" does not supply it, the step gets an empty value, which is not valid: ` +
-			rule + "; set required: true to fail the step instead, or set a default"}
-	}
-	for keys, want := range map[string][]string{
-		"pattern: '[0-9]+'":                  noted(`ROWS must match [0-9]+, and "" does not`),
-		"pattern: '[0-9]+', required: false": noted(`ROWS must match [0-9]+, and "" does not`),
-		"values: [few, many]":                noted(`ROWS must be one of few, many, not ""`),
-		"pattern: '[0-9]+', required: true":  nil,
-		"pattern: '[0-9]+', default: '0'":    nil,
-		"pattern: '[0-9]*'":                  nil,
-		"description: any value":             nil,
+func TestValueFromAnEarlierJobIsNeededWithoutADefault(t *testing.T) {
+	for keys, want := range map[string]bool{
+		"pattern: '[0-9]+'":          true,
+		"required: false":            true,
+		"default: ''":                false,
+		"default: '0'":               false,
+		"default: a, required: true": true,
 	} {
-		t.Run(keys, func(t *testing.T) {
-			jobs := "{name: load, command: x, schedule: manual}, " +
-				"{name: announce, command: x, after: load, parameters: [{name: ROWS, from: load, " + keys + "}]}"
-			assert.Equal(t, want, notesAbout(t, "parameters.default", jobs), "notes")
-		})
+		jobs := "{name: load, command: x, schedule: manual}, " +
+			"{name: announce, command: x, after: load, parameters: [{name: ROWS, from: load, " + keys + "}]}"
+		cfg := mustLoad(t, testHost{}, yamlFile("jobs: ["+jobs+"]"))
+		assert.Equal(t, want, cfg.Jobs[1].Parameters[0].NeedsValue(), "NeedsValue with %s", keys)
+		assert.Empty(t, notesAbout(t, "parameters.default", jobs), "notes with %s", keys)
 	}
 }
 

@@ -102,6 +102,8 @@ func (w *hclWriter) body(n *node, f *field, without string) {
 				}
 				if v := item.get("secret"); v != nil {
 					value = "{ value = " + value + ", secret = " + v.text + " }"
+				} else if v := item.get("default"); v != nil {
+					value = "{ value = " + value + ", default = " + hclString(v.text) + " }"
 				}
 				w.line("  " + item.get("key").text + " = " + value)
 			}

@@ -135,7 +135,7 @@ func APIParameter(p jobspec.Parameter) api.Parameter {
 		p.Default = "***"
 	}
 	return api.Parameter{
-		Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values, From: p.From, Required: p.Required,
+		Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values, From: p.From, Required: p.NeedsValue(),
 	}
 }
 

@@ -18,7 +18,14 @@ type Parameter struct {
 	Values      []string       // the allowed values; an empty list allows any value
 	Secrecy     Secrecy        // copied from the variable that the parameter overrides
 	From        string         `json:",omitempty"` // the earlier job that supplies the value
-	Required    bool           `json:",omitempty"` // the job does not start without a value
+	Required    bool           `json:",omitempty"` // the job does not start with a missing or empty value
+
+	EmptyDefault bool `json:"-"` // the configuration sets Default, and sets it to ""
+}
+
+// NeedsValue reports whether a run cannot start unless a user or an earlier job supplies a value.
+func (p *Parameter) NeedsValue() bool {
+	return p.Required || p.From != "" && p.Default == "" && !p.EmptyDefault
 }
 
 // WholeMatch compiles a regular expression, anchored so that it must match the whole value.
@@ -92,8 +99,9 @@ func (e *ParameterError) Error() string { return e.Reason }
 // earlier jobs can supply parameters.
 func (j *Job) CheckRequired(values map[string]string, inRound bool) error {
 	for _, p := range j.Parameters {
-		isSupplied := values[p.Name] != "" || inRound && p.From != ""
-		if p.Required && !isSupplied {
+		value, isSet := values[p.Name]
+		isSupplied := isSet && (value != "" || !p.Required) || inRound && p.From != ""
+		if p.NeedsValue() && !isSupplied {
 			return &ParameterError{fmt.Sprintf("%s is required: set it, as in -set %s=VALUE", p.Name, p.Name)}
 		}
 	}

@@ -13,9 +13,10 @@ import (
 
 // EnvVar is one environment variable set on top of the agent's environment.
 type EnvVar struct {
-	Key, Value string
-	FromFile   string  `json:",omitempty"` // if set, each start reads the value from this file
-	Secrecy    Secrecy `json:",omitempty"`
+	Key, Value    string
+	FromFile      string  `json:",omitempty"` // if set, each start reads the value from this file
+	MissingSource string  `json:",omitempty"` // if set, the agent lacks this variable of fromEnvVar, so the job cannot start
+	Secrecy       Secrecy `json:",omitempty"`
 }
 
 // AgentVariables are the variables that the agent sets for a run, after the job's own variables.
@@ -68,6 +69,14 @@ func SecretNames(environ []string) (names []string) {
 		}
 	}
 	return names
+}
+
+// MissingValue returns why a run cannot start if the variable has a MissingSource, and otherwise "".
+func (v EnvVar) MissingValue() string {
+	if v.MissingSource == "" {
+		return ""
+	}
+	return "variable " + v.Key + ": " + v.MissingSource + " is not set in the agent's environment"
 }
 
 // ReadVariable reads a variable's value from a file. For unprivileged jobs, links are restricted, so that the

@@ -112,8 +112,15 @@ func (w *writer) variable(name string, value *yaml.Node, comment string) {
 	if value.Kind == yaml.MappingNode {
 		source = secret(value)
 	}
+	options := ""
+	if fallback := child(value, "default"); fallback.Kind == yaml.ScalarNode {
+		options += ", default = " + quoted(fallback.Value)
+	}
 	if flag := child(value, "secret"); flag.Value != "" {
-		source = "{ value = " + source + ", secret = " + expression(flag, nil) + " }"
+		options += ", secret = " + expression(flag, nil)
+	}
+	if options != "" {
+		source = "{ value = " + source + options + " }"
 	}
 	w.line(objectKey(name)+" = "+source, comment)
 }

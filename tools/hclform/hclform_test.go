@@ -20,7 +20,7 @@ jobs:
       echo "${A}"
 
         curl -w %{x}
-    environment: [{key: A, value: 007}, {key: B, fromEnvVar: C}]
+    environment: [{key: A, value: 007}, {key: B, fromEnvVar: C}, {key: D, fromEnvVar: E, default: ""}]
     healthchecks: {url: {fromFile: /run/url}}
 `)
 	const want = `# jobs.hcl
@@ -40,6 +40,7 @@ job "sync" {
   environment = {
     A = "007"
     B = env("C")
+    D = { value = env("E"), default = "" }
   }
   healthchecks {
     url = file("/run/url")
