@@ -236,17 +236,25 @@ func (c checker) unknown(e entry, f *field) {
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sensitive })
 	var meant *field
 	var names, places []string
-	var nested string
+	var nested, foreign string
+	inJob := f == jobKeys || f == fileKeys.key("defaults")
 	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
 		meant, names, places = f.alias(e.key), f.keyNames(d), keyPaths(e.key, d)
 		nested = f.nestedAlias(e.key, d)
+		if inJob {
+			foreign, places = foreignKeyHint(e.key, c.src), placesForJob(e.key, places)
+		}
 	}
-	if near := nearest(e.key, names); meant == nil && near != "" {
+	if near := nearestKey(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]
 	}
 	hint, guided := migrationHint(path), true // guided: there is a specific hint
 	switch {
 	case hint != "":
+	case inJob && slices.Contains(jobKeys.keyNames(d), c.src.spell(e.key)) && f != jobKeys:
+		hint = "jobs cannot inherit this key: set it in each job"
+	case foreign != "":
+		hint = foreign
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && jobKeys.key(e.key) != nil:

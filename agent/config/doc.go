@@ -37,6 +37,7 @@
 //	diagnostic.go, source.go   collect and print problems, with an excerpt of the line
 //	ambiguity*.go              settings with two plausible readings, and when they are errors
 //	mask*.go                   keep secrets out of the excerpts
+//	foreign_keys.go            hints about the keys of other schedulers
 //	suggest.go, invisible.go   hints about mistyped names and invisible characters
 //
 // Jobs in a cluster:

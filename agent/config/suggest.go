@@ -70,3 +70,35 @@ func keyPaths(name string, d dialect) []string {
 	})
 	return found
 }
+
+// nearestKey is nearest for the keys of the schema, but accepts only a typing error, the first words of a key, or a key
+// with a unit. A user who follows a wrong hint gets a valid file that does something else.
+func nearestKey(word string, keys []string) string {
+	plain := plainWord(word)
+	return nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		p := plainWord(key)
+		return !isTypo(plain, p) && !strings.HasPrefix(snakeCase(key), snakeCase(word)+"_") && plain != p+"seconds"
+	}))
+}
+
+// isTypo reports whether word differs from key by one letter or by two swapped letters. A long key may differ by two letters.
+func isTypo(word, key string) bool {
+	const longKey = 9
+	if len(word) > len(key)+2 {
+		return false
+	}
+	sorted := func(s string) []byte { return slices.Sorted(slices.Values([]byte(s))) }
+	distance := levenshtein.Distance(word, key, nil)
+	return distance <= 1 || distance == 2 && (len(key) >= longKey || slices.Equal(sorted(word), sorted(key)))
+}
+
+// placesForJob keeps the results of keyPaths that a key of a job can have meant. A single word such as url or for has too
+// many meanings, unless it names a section, a field of the schedule or a top-level key.
+func placesForJob(name string, places []string) []string {
+	isDistinctive := strings.Contains(snakeCase(name), "_") || slices.Contains(scheduleFields, name) ||
+		name == "retry" || name == reportKeys.name || reportKeys.key(name) != nil
+	return slices.DeleteFunc(places, func(place string) bool {
+		section, _, nested := strings.Cut(place, ".")
+		return nested && (!isDistinctive || section != "jobs" && section != "defaults")
+	})
+}

@@ -1,0 +1,54 @@
+package config
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func hintFor(t *testing.T, file goldenFile) string {
+	t.Helper()
+	_, diags := loadFiles(t, testHost{}, file)
+	require.Len(t, diags.Errors(), 1, "errors in %s", file.text)
+	return diags.Errors()[0].Hint
+}
+
+func TestHintsKeepTheMeaning(t *testing.T) {
+	for key, want := range map[string]string{
+		"activeDeadlineSeconds":   "executionTimeout",
+		"jitter":                  "splay",
+		"EnvironmentFile":         "env_file",
+		"backoffLimit":            "onFailure.retry.maximumRetries",
+		"disabled":                "enabled to false",
+		"every":                   "@every",
+		"comand":                  "did you mean command?",
+		"shcedule":                "did you mean schedule?",
+		"concurrency":             "did you mean concurrencyPolicy?",
+		"executionTimeoutSeconds": "did you mean executionTimeout?",
+		"retry":                   "belongs to onFailure.retry",
+		"initialDelay":            "belongs to onFailure.retry.initialDelay",
+		"minute":                  "belongs to schedule.minute",
+		"web":                     "top level",
+	} {
+		assert.Contains(t, hintFor(t, yamlFile(oneJob(plainJob+", "+key+": 1"))), want, "hint for %s", key)
+	}
+	for _, key := range []string{"url", "delay", "status", "time", "start", "for", "port", "connectTimeout", "environmentName"} {
+		assert.Empty(t, hintFor(t, yamlFile(oneJob(plainJob+", "+key+": 1"))), "hint for %s", key)
+	}
+	assert.Contains(t, hintFor(t, yamlFile("defaults: {command: x}")), "in each job", "hint for command in defaults")
+	assert.Contains(t, hintFor(t, goldenFile{"a.hcl", "defaults {\n  backoff_limit = 3\n}\n"}), "on_failure.retry.maximum_retries", "hint in HCL")
+}
+
+// The hints name only keys that exist, and the table does not hide a real key.
+func TestForeignKeysMatchTheSchema(t *testing.T) {
+	for _, row := range foreignKeys {
+		for _, key := range camelCase().FindAllString(row.hint, -1) {
+			assert.NotEmpty(t, keyPaths(key, yamlDialect), "places of %s", key)
+		}
+		for key := range strings.FieldsSeq(row.keys) {
+			assert.Nil(t, jobKeys.key(key), "%s should not be a key of a job", key)
+		}
+	}
+}
