@@ -217,3 +217,13 @@ func TestCertificatesWithByteOrderMark(t *testing.T) {
 	succeeds("validate", "-strict", configDir(t, map[string]string{"a.yaml": cluster}))
 	succeeds("job", "list", "-ca-file", "ca.pem", "-address", serve(t, map[string]any{"/jobs": someJobs()}))
 }
+
+func TestStrictAcceptsJobsBehindALimit(t *testing.T) {
+	jobs := "jobs:\n"
+	for _, name := range "abcdefghijkl" {
+		jobs += "- {name: " + string(name) + ", schedule: '0 1 * * *', command: x}\n"
+	}
+	run(t, nil, "validate", "-strict", "-bundle", jobsDir(t, jobs)).expect(t, exitFailed, nil, []string{"start at the same instant"})
+	limited := jobsDir(t, "limits: {db: 3}\ndefaults: {uses: [db]}\n"+jobs)
+	run(t, nil, "validate", "-strict", "-bundle", limited).expect(t, exitOK, []string{"Valid: 12 jobs"}, nil)
+}

@@ -81,20 +81,21 @@ func (jr *jobReader) read(raw []rawJob) {
 }
 
 // warnSimultaneous warns if at least ten jobs, and more than a quarter of all, start at one instant.
+// A job that uses a limit does not count, because the limit decides how many start.
 func warnSimultaneous(out *collector, raw []rawJob) {
 	groups := map[schedule.Key][]*node{}
 	total := 0
 	for _, r := range raw {
 		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && j.Schedule.Timed() {
 			total++
-			if key := j.Schedule.Key(j.Timezone); j.Schedule.FixedTime() && j.Splay == 0 {
+			if key := j.Schedule.Key(j.Timezone); j.Schedule.FixedTime() && j.Splay == 0 && len(j.Uses) == 0 {
 				groups[key] = append(groups[key], r.own)
 			}
 		}
 	}
 	for _, jobs := range groups {
 		if n := len(jobs); n >= 10 && 4*n > total {
-			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes")
+			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes, or give them a limit with uses")
 		}
 	}
 }
