@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/ssh"
@@ -118,6 +117,8 @@ type proposal struct {
 	content string // the hash of the archive
 	archive []byte // nil: the nodes have it
 	plan    *plan  // nil: not known
+
+	warnings config.Diagnostics // of the files; they have been printed
 }
 
 // applied is the JSON output of apply. If there was nothing to change, Applied is false and Version the current one.
@@ -160,7 +161,7 @@ func (a *applying) apply(ctx context.Context) error {
 	signed.Content = p.archive
 	signed.ReplaceProject = a.replaceProject
 	if a.dryRun {
-		return a.sendDryRun(ctx, signed, p.plan)
+		return a.sendDryRun(ctx, signed, p)
 	}
 	result, err := a.client.Apply(ctx, signed)
 	switch _, lost := errors.AsType[*api.UnreachableError](err); {
@@ -169,7 +170,7 @@ func (a *applying) apply(ctx context.Context) error {
 	case lost:
 		return failf("%v", err).withHint("either all nodes will switch to version %d or none will: to find out, run yacron2 apply -history on another node", next.Version)
 	}
-	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result) }), failedIf(!result.Applied))
+	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result, p.warnings) }), failedIf(!result.Applied))
 }
 
 // propose reads the directory, or the version of -rollback.
@@ -180,15 +181,15 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	}
 	var jobs []config.Definition
 	var files *config.Bundle
+	var diags config.Diagnostics
 	if a.rollback != 0 {
 		if p.content, files, err = a.earlier(ctx, own); err != nil || files == nil {
 			return p, err
 		}
-		var diags config.Diagnostics
 		jobs, diags = files.Define(sourcesFor(&current))
 		err = diagnosed(a.Env, diags)
 	} else {
-		if files, jobs, err = a.pack(&current); err == nil {
+		if files, jobs, diags, err = a.pack(&current); err == nil {
 			p.archive, err = bundle.Pack(files.Files)
 			p.content = bundle.Hash(p.archive)
 		}
@@ -200,7 +201,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		return p, err
 	}
 	plan, err := a.plan(ctx, &current, jobs)
-	p.plan = &plan
+	p.plan, p.warnings = &plan, diags.Warnings()
 	return p, err
 }
 
@@ -223,39 +224,12 @@ func (a *applying) confirm(question string) bool {
 	return answer == "yes"
 }
 
-// printFindings prints what the checks of the nodes have found. Many nodes with the same findings are listed together.
-func printFindings(e Env, r api.ApplyResult) {
-	nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(n api.ApplyNode) bool { return len(n.Warnings) == 0 && (r.Applied || n.Error == "") })
-	findings := func(n api.ApplyNode) string {
-		var text strings.Builder
-		printNodeFindings(Env{Stderr: &text}, "", n, r.Applied)
-		return withoutName(text.String(), n.Node)
-	}
-	for _, same := range lists.Group(nodes, findings) {
-		if len(same) > fewHosts {
-			printNodeFindings(e, nodeListText(applyNodeNames(same)), same[0], r.Applied)
-			continue
-		}
-		for _, n := range same {
-			printNodeFindings(e, "node "+n.Node, n, r.Applied)
-		}
-	}
-}
-
-func printNodeFindings(e Env, label string, n api.ApplyNode, applied bool) {
-	e.notef("%s: %s", label, cmp.Or(textIf(!applied, n.Error), count(len(n.Warnings), "warning")))
-	writeProblems(e, config.Error, n.Errors)
-	if len(n.Errors) == 0 {
-		writeProblems(e, config.Warning, n.Warnings)
-	}
-}
-
 func applyNodeNames(nodes []api.ApplyNode) []string {
 	return each(nodes, func(n api.ApplyNode) string { return n.Node })
 }
 
-func printApplied(e Env, r api.ApplyResult) {
-	printFindings(e, r)
+func printApplied(e Env, r api.ApplyResult, shown config.Diagnostics) {
+	printFindings(e, r, shown)
 	var switched []string
 	for _, n := range r.Nodes {
 		if !n.Behind {

@@ -4,18 +4,19 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 )
 
-// sendDryRun has the nodes check what was signed for a dry run. p may be nil.
-func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p *plan) error {
+// sendDryRun has the nodes check what was signed for a dry run.
+func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p proposal) error {
 	result, err := a.client.Apply(ctx, signed)
-	err = a.show(applied{result, p}, err, func() { printDryRun(a.Env, result) })
+	err = a.show(applied{result, p.plan}, err, func() { printDryRun(a.Env, result, p.warnings) })
 	return cmp.Or(err, failedIf(!result.Passed))
 }
 
-func printDryRun(e Env, r api.ApplyResult) {
-	printFindings(e, r)
+func printDryRun(e Env, r api.ApplyResult, shown config.Diagnostics) {
+	printFindings(e, r, shown)
 	var loaded, unchecked []string
 	for _, n := range r.Nodes {
 		if n.Unreachable {

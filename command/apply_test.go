@@ -204,6 +204,23 @@ func TestApplyKeepsToItsProject(t *testing.T) {
 	run(t, nil, "job", "try", "-config-dir", shop, "one").expect(t, exitOK, nil, []string{"success"})
 }
 
+func TestApplyPrintsEachWarningOnce(t *testing.T) {
+	key := testutil.SSHKey(t, "ann")
+	env, _ := applyingAgent(t, key)
+	for _, mode := range []string{"-dry-run", "-auto-approve"} {
+		r := runApply(env, "", mode, "-key", key, jobsDir(t, oddJobs))
+		r.requireCode(t, exitOK)
+		assert.Equal(t, 1, strings.Count(r.err, "is the whole week"), "warnings with %s in:\n%s", mode, r.err)
+	}
+
+	common, own := api.Problem{Message: "not a known account"}, api.Problem{Message: "no such zone"}
+	var out strings.Builder
+	printFindings(Env{Stderr: &out}, api.ApplyResult{Applied: true, Nodes: []api.ApplyNode{
+		{Node: "a", Warnings: []api.Problem{common}}, {Node: "b", Warnings: []api.Problem{own, common}},
+	}}, nil)
+	assert.Equal(t, "2 nodes (a, b): 1 warning\nwarning: not a known account\nnode b: 1 warning\nwarning: no such zone\n", out.String(), "warnings of two nodes")
+}
+
 func TestApplySumsUpTheWorkers(t *testing.T) {
 	result := api.ApplyResult{Applied: true, Version: 2, Nodes: []api.ApplyNode{{Node: "a", Version: 2}}}
 	for n := 10; n < 40; n++ {
@@ -215,6 +232,6 @@ func TestApplySumsUpTheWorkers(t *testing.T) {
 	}
 	result.Nodes[len(result.Nodes)-1].Error = "the disk is full"
 	var out strings.Builder
-	printApplied(Env{Stdout: &out, Stderr: &out}, result)
+	printApplied(Env{Stdout: &out, Stderr: &out}, result, nil)
 	golden(t, "apply-large.txt", out.String())
 }

@@ -83,7 +83,7 @@ func (c *command) define(current *api.Definitions) ([]config.Definition, error) 
 
 // defineApplied is define for an agent with an apply section.
 func (c *command) defineApplied(current *api.Definitions) ([]config.Definition, error) {
-	files, jobs, err := c.pack(current)
+	files, jobs, _, err := c.pack(current)
 	if err != nil {
 		return nil, err
 	}
@@ -94,13 +94,13 @@ func (c *command) defineApplied(current *api.Definitions) ([]config.Definition, 
 }
 
 // pack reads the directory that is the command's argument, as a version to apply.
-func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Definition, error) {
+func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
 	if info, err := os.Stat(c.args[0]); len(c.args) > 1 || err == nil && !info.IsDir() {
-		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
+		return nil, nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
 	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
 	_ = diags.LeftOut().Render(c.Stderr)
-	return bundle, jobs, diagnosed(c.Env, diags)
+	return bundle, jobs, diags, diagnosed(c.Env, diags)
 }
 
 // diagnosed returns the errors of some files, or else prints their warnings.
