@@ -188,7 +188,7 @@ func TestReportOfAnEarlierAgentHasOutputAndVariables(t *testing.T) {
 jobs:
   - name: j
     schedule: manual
-    command: echo fatal >&2; seq 500
+    command: echo fatal >&2; seq 500; exit 1
     captureStdout: true
     saveLimit: 4
     environment: [{key: TEAM, value: db}]
