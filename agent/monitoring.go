@@ -159,6 +159,7 @@ func alarmSettings(cfg *config.Config) alarm.Settings {
 	s := alarm.Settings{
 		Jobs: followedJobs(cfg), Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 		BeatsNeedDelivery: cfg.Heartbeat != nil && cfg.Heartbeat.RequireDelivery,
+		BeatsNeedReceiver: cfg.Heartbeat != nil && cfg.Heartbeat.RequireReceiver,
 		AlertsOff:         cfg.AlertsOff,
 	}
 	if cfg.OnProblem != nil && !cfg.Confined {

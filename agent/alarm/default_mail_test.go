@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"context"
 	"encoding/json"
 	"testing"
 	"time"
@@ -68,4 +69,35 @@ func TestDefaultMailOmitsWhatHooksReport(t *testing.T) {
 
 	failure.ReportedByHook = false // for example, the next run of a crontab entry has printed nothing
 	w.expect(time.Minute, "a +x")
+}
+
+func TestHeartbeatWhileAProblemIsOpen(t *testing.T) {
+	for name, test := range map[string]struct {
+		mailers                       string
+		section                       health.Section // of node c, which does not send
+		refused, needsReceiver, beats bool
+	}{
+		"delivered mail":                    {mailers: "b", beats: true},
+		"refused mail":                      {mailers: "b", refused: true},
+		"no sendmail":                       {beats: true},
+		"empty onProblem":                   {mailers: "b", section: health.SectionEmpty, beats: true},
+		"unavailable node with onProblem":   {section: health.SectionWithReceivers},
+		"requireDelivery without sendmail":  {needsReceiver: true},
+		"requireDelivery with default mail": {mailers: "b", needsReceiver: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newProblemWorld(t, test.mailers, defaultMail)
+			leader := w.nodes[0]
+			w.enable(leader)
+			leader.watcher.cfg.Problems = func(context.Context) health.List { return w.list }
+			leader.watcher.Apply(Settings{Beats: true, BeatsNeedDelivery: true, BeatsNeedReceiver: test.needsReceiver})
+			w.announce("c", test.section)
+			w.nodes[1].slow = test.refused
+			w.fail("x")
+			w.sentDuring(time.Minute)
+			w.beats = nil
+			w.sentDuring(5 * time.Minute)
+			assert.Equal(t, test.beats, len(w.beats) > 0, "whether there are heartbeats")
+		})
+	}
 }

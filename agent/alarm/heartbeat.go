@@ -13,15 +13,16 @@ func (w *hookWatcher) evaluateHeartbeat(now time.Time, reports bool) (notify []f
 	}
 	w.beat = now
 	if w.settings.BeatsNeedDelivery {
-		return []func(){func() { w.beatIfDelivered(now) }}
+		needsReceiver := w.settings.BeatsNeedReceiver
+		return []func(){func() { w.beatIfDelivered(now, needsReceiver) }}
 	}
 	return []func(){w.cfg.Beat}
 }
 
 // beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. If the heartbeat is
 // withheld, the check is repeated soon, so that a message in transit does not delay the heartbeat by a whole period.
-func (w *hookWatcher) beatIfDelivered(now time.Time) {
-	if !w.withholdsHeartbeat() {
+func (w *hookWatcher) beatIfDelivered(now time.Time, needsReceiver bool) {
+	if !w.withholdsHeartbeat(needsReceiver) {
 		w.cfg.Beat()
 		return
 	}

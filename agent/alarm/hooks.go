@@ -18,7 +18,7 @@ const (
 // hookWatcher sends onLate, onApproval, onTrouble and the heartbeat. It is safe for concurrent use.
 type hookWatcher struct {
 	// withholdsHeartbeat implements Settings.BeatsNeedDelivery. It must be called without mu.
-	withholdsHeartbeat func() bool
+	withholdsHeartbeat func(needsReceiver bool) bool
 
 	mu sync.Mutex // guards the fields below, and changes to the records of the hooks
 	author
@@ -40,7 +40,7 @@ type hookWatcher struct {
 	sending             map[alarmKey]sending
 }
 
-func newHookWatcher(p *process, withholdsHeartbeat func() bool) *hookWatcher {
+func newHookWatcher(p *process, withholdsHeartbeat func(needsReceiver bool) bool) *hookWatcher {
 	return &hookWatcher{
 		withholdsHeartbeat: withholdsHeartbeat,
 		author:             newAuthor(p),

@@ -8,6 +8,17 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
+// withholdsHeartbeat implements Settings.BeatsNeedDelivery. needsReceiver is Settings.BeatsNeedReceiver.
+func (w *problemWatcher) withholdsHeartbeat(needsReceiver bool) bool {
+	switch _, section := w.findSection(); {
+	case section == health.SectionWithReceivers:
+		return w.hasUnnotifiedProblem()
+	case needsReceiver: // The heartbeat may be the only alert that anyone reads, so the default mail does not count.
+		return slices.ContainsFunc(w.cfg.Problems(context.Background()).Problems, func(p health.Problem) bool { return !p.Quiet() })
+	}
+	return w.sender() != "" && w.hasUnnotifiedProblem()
+}
+
 // hasUnnotifiedProblem reports whether there is an open, unsilenced problem that has not reached a receiver of any
 // route.
 func (w *problemWatcher) hasUnnotifiedProblem() bool {

@@ -67,8 +67,10 @@ type Settings struct {
 	Elect   bool // one node of a cluster runs each firing, except for EveryNode jobs
 	Cluster bool // watch the cluster, too
 	Beats   bool // there is a heartbeat
-	// BeatsNeedDelivery withholds the heartbeat while an open problem has not reached any receiver.
+	// BeatsNeedDelivery withholds the heartbeat while the alert about an open problem cannot be delivered.
 	BeatsNeedDelivery bool
+	// BeatsNeedReceiver also withholds it for each open problem if no member has receivers in onProblem.
+	BeatsNeedReceiver bool
 
 	Problems *ProblemSettings // nil: this node cannot send problems
 	// AlertsOff is set if this node's onProblem section has no receivers, which turns off the default mail of all nodes.
@@ -96,7 +98,7 @@ type Watcher struct {
 func New(cfg Config) *Watcher {
 	p := &process{cfg: cfg}
 	problems := newProblemWatcher(p)
-	hooks := newHookWatcher(p, problems.hasUnnotifiedProblem)
+	hooks := newHookWatcher(p, problems.withholdsHeartbeat)
 	return &Watcher{process: p, hooks: hooks, problems: problems, wake: make(chan struct{}, 1)}
 }
 

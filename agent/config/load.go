@@ -226,7 +226,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
-	cfg.Heartbeat = receiver[Heartbeat](l.decoder, all, fileKeys, "heartbeat", nil)
+	cfg.Heartbeat = readHeartbeat(l.decoder, all)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	l.jobs.withheldEnv = slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...)))

@@ -55,7 +55,16 @@ func (c *Config) markReportedEvents() {
 // Heartbeat is the heartbeat section.
 type Heartbeat struct {
 	URL             report.Secret
-	RequireDelivery bool // withhold the heartbeat while onProblem cannot deliver an open problem
+	RequireDelivery bool // withhold the heartbeat while an alert cannot be delivered
+	RequireReceiver bool // also withhold it for each open problem if no node has receivers in onProblem
+}
+
+// readHeartbeat reads the section. It returns nil if there is no URL.
+func readHeartbeat(d *decoder, all *node) *Heartbeat {
+	return receiver(d, all, fileKeys, "heartbeat", func(_ string, n *node, h *Heartbeat) {
+		h.RequireReceiver = h.RequireDelivery
+		h.RequireDelivery = h.RequireDelivery || n.get("requireDelivery") == nil
+	})
 }
 
 // readOnProblem reads the section. It returns nil if there are no receivers.
