@@ -106,9 +106,9 @@ func (d *decoder) mail(parent *node, key string) *report.Mail {
 		return nil
 	}
 	for _, part := range []string{"from", "to"} {
-		// No error, because yacron2 1.2 left names such as root to the server.
+		// No error, because yacron2 1.2 left all addresses to the server.
 		if _, err := report.ParseAddresses(n.get(part).text); err != nil {
-			d.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
+			d.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "write addresses such as name@example.com, separated by commas")
 		}
 	}
 	return m

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	gomail "github.com/wneessen/go-mail"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // host returns the server's name or address, an IPv6 address without brackets.
@@ -106,9 +108,10 @@ func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 
 // ParseAddresses reads mail addresses that are separated by commas, such as
 // `ops@example.com, "Doe, Jane" <jane@example.com>`. There must be at least one. The error
-// names the invalid address.
+// names the invalid address. An account name, such as root, gets the domain localhost, which the server resolves. Some
+// servers refuse an address without a domain.
 func ParseAddresses(text string) ([]*mail.Address, error) {
-	text = strings.Trim(oneLine(text), ", ")
+	text = qualifyAccounts(strings.Trim(oneLine(text), ", "))
 	list, err := mail.ParseAddressList(text)
 	if err == nil {
 		return list, nil
@@ -120,4 +123,18 @@ func ParseAddresses(text string) ([]*mail.Address, error) {
 		}
 	}
 	return nil, fmt.Errorf("%q is not a mail address", text)
+}
+
+// listItem matches an item of a list of addresses. A quoted name may contain commas.
+var listItem = lazyregexp.New(`(?:"(?:[^"\\]|\\.)*"|[^,])+`)
+
+var accountName = lazyregexp.New(`^\s*[A-Za-z0-9_][A-Za-z0-9_.+-]*\s*$`)
+
+func qualifyAccounts(list string) string {
+	return listItem().ReplaceAllStringFunc(list, func(item string) string {
+		if accountName().MatchString(item) {
+			return strings.TrimSpace(item) + "@localhost"
+		}
+		return item
+	})
 }

@@ -197,6 +197,7 @@ func TestMailAddresses(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
 	for to, want := range map[string][]string{
+		`root, "Doe, Jane, Jr" <j@example.com>,www-data`:    {"root@localhost", "j@example.com", "www-data@localhost"},
 		`"Doe, Jane" <jane@example.com>`:                    {"jane@example.com"},
 		` a@example.com ,, "Doe, J." <b@example.com>, `:     {"a@example.com", "b@example.com"},
 		"Jörg <j@example.com>,\n  Ops Team <o@example.com>": {"j@example.com", "o@example.com"},
@@ -211,7 +212,7 @@ func TestMailAddresses(t *testing.T) {
 			t.Errorf("%s: to %q, want %q", to, got, want)
 		}
 	}
-	for _, to := range []string{"", " , ", "root", "a@example.com b@example.com", "a@example.com,root"} {
+	for _, to := range []string{"", " , ", "the admin", "a@example.com b@example.com", "a@example.com,root@"} {
 		if got, err := ParseAddresses(to); err == nil {
 			t.Errorf("%q: got %v", to, got)
 		}
