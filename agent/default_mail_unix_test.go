@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -78,6 +79,21 @@ func TestDefaultMailDoesNotRepeatCronMail(t *testing.T) {
 
 	assert.Contains(t, mails(), "Job crontab:false failed", "cron mail is not sent without output")
 	assert.NotContains(t, mails(), "crontab:ls")
+}
+
+func TestCopiedCrontabMailsItsOutputToMAILTO(t *testing.T) {
+	mails := testutil.Sendmail(t)
+	crontab := "@yearly echo before\nMAILTO=ops@example.org\n@yearly echo out; echo err >&2; exit 1\n"
+	a := startNode(t, "node-a", "history: {keepStdout: false}", "", map[string]string{"a.crontab": crontab})
+	assert.Empty(t, a.loaded.Load().Problems.Warnings())
+	a.runToEnd("a.crontab:1")
+	a.runToEnd("a.crontab:3")
+	testutil.Await(t, "cron mail", func() bool { return mails() != "" })
+	a.mailNow()
+
+	assert.Contains(t, mails(), "\nTo: ops@example.org\n")
+	assert.Contains(t, mails(), "\n\nout\nerr\n")
+	assert.Equal(t, 1, strings.Count(mails(), "\nSubject: "), "the number of mails")
 }
 
 func TestEmptyOnProblemTurnsTheMailOff(t *testing.T) {

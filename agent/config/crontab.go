@@ -66,7 +66,7 @@ type crontabScope struct {
 }
 
 // crontabSettings are the variables that change how an entry is read.
-var crontabSettings = []string{"SHELL", "PATH", "ENV", "BASH_ENV", "CRON_TZ", "TZ"}
+var crontabSettings = []string{"SHELL", "PATH", "ENV", "BASH_ENV", "CRON_TZ", "TZ", "MAILTO"}
 
 // crontabEntry is a line with a schedule. Whether it has a user column is known only after all lines
 // have been read.
@@ -93,6 +93,9 @@ func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
 			repeated := *j.environment
 			repeated.repeated = true
 			j.node.find("environment").value = &repeated
+		}
+		if j.settings.str("MAILTO") != "" {
+			jr.mailedEntries[j.node.pos] = j
 		}
 		items.items = append(items.items, j.node)
 	}

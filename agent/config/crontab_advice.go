@@ -17,8 +17,8 @@ var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 // adviseVariable warns about variables with surprising behaviour.
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	switch {
-	case name == "MAILTO" && value != "" && r.kind == configCrontab:
-		r.warn(at, "", "MAILTO is only passed to the commands, no mail is sent", "report failures with onFailure.report.mail in a YAML or HCL file")
+	case name == "MAILTO" && value != "" && r.kind == configCrontab && !r.host.HasSendmail():
+		r.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
 	case name == "CRON_TZ" && !r.zoned():
 		r.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
 			"to use another time zone, write the job in a YAML or HCL file with the key timezone")

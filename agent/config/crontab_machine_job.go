@@ -54,7 +54,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 		m.addSession(job.Crontab, as, user)
 	}
 	if job.RunAs != nil {
-		job.OnFailure = m.mailHooks(e, vars, job.RunAs)
+		job.OnFailure = m.mailHooks(e, vars, job.RunAs, m.mailer)
 		job.OnSuccess = job.OnFailure
 	}
 	return raw

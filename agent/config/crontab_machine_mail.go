@@ -13,9 +13,10 @@ import (
 // cannot be an option of sendmail or begin a header.
 var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
-// mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment.
-func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs) *report.Hooks {
-	to := m.address(vars, "MAILTO")
+// mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment, and server
+// is CronMail.Server.
+func (jr *jobReader) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
+	to := jr.address(vars, "MAILTO")
 	if vars.get("MAILTO") == nil {
 		to = as.Login
 	}
@@ -25,10 +26,12 @@ func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *jobspec.RunA
 	mail := &report.CronMail{
 		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
 		ContentType: vars.str("CONTENT_TYPE"), TransferEncoding: vars.str("CONTENT_TRANSFER_ENCODING"),
-		Server: m.mailer, OnlyNonzeroExit: e.quiet,
+		Server: server, OnlyNonzeroExit: e.quiet,
 	}
 	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
-		mail.Variables = append(mail.Variables, name+"="+vars.str(name))
+		if value := vars.get(name); value != nil {
+			mail.Variables = append(mail.Variables, name+"="+value.text)
+		}
 	}
 	for recipient := range strings.SplitSeq(to, ",") {
 		recipient = strings.TrimSpace(recipient)
@@ -37,18 +40,30 @@ func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *jobspec.RunA
 			if to != vars.str("MAILTO") {
 				shown = vars.str("MAILTO") // the value of a variable may be secret
 			}
-			m.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(shown)+", which is not an address: the output of this crontab is not mailed",
+			jr.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(shown)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}
 		mail.To = append(mail.To, recipient)
 	}
-	if from := strings.TrimSpace(m.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
+	if from := strings.TrimSpace(jr.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
 		mail.From = from
 	} else if from != "" {
-		m.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(vars.str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
+		jr.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(vars.str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
 	}
 	return &report.Hooks{CronMail: mail}
+}
+
+// mailCopiedEntry makes an entry of a crontab among the configuration files mail its output if the crontab sets MAILTO.
+// It changes no key of the job, so the job-set ID stays the same.
+func (b *jobBuilder) mailCopiedEntry() {
+	e, isMailed := b.mailedEntries[b.own.pos]
+	if !isMailed {
+		return
+	}
+	b.job.OnFailure = b.mailHooks(e, e.variables, cmp.Or(b.job.RunAs, new(jobspec.RunAs)), nil)
+	b.job.OnSuccess = b.job.OnFailure
+	b.job.KeepStdout = b.job.KeepStdout || b.job.OnFailure != nil
 }
 
 // mailVariable matches $NAME and ${NAME}.
@@ -56,10 +71,10 @@ var mailVariable = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 
 // address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
 // job's variables: the agent's may be secret.
-func (m *machineCrontabs) address(vars *node, name string) string {
+func (jr *jobReader) address(vars *node, name string) string {
 	const most = 254
 	text := vars.str(name)
-	if m.host.Debian() || len(text) > most {
+	if jr.host.Debian() || len(text) > most {
 		return text
 	}
 	expanded := mailVariable().ReplaceAllStringFunc(text, func(ref string) string {

@@ -67,6 +67,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.disableIfWritable()
 	b.job.SecretEnv = b.sourceEnv
 	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.get("captureStdout") == nil && !b.job.CaptureStdout
+	b.mailCopiedEntry()
 	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv

@@ -32,6 +32,8 @@ type jobReader struct {
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs
 
+	mailedEntries map[pos]crontabEntry // see mailCopiedEntry
+
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]

@@ -290,7 +290,7 @@ type canonicalWebhook struct {
 }
 
 func canonicalHook(h *report.Hooks) *canonicalHooks {
-	if h == nil {
+	if h == nil || h.CronMail != nil { // Cron mail follows from the variables of a crontab.
 		return nil
 	}
 	c := &canonicalHooks{Shell: h.Shell, Group: h.Group}

@@ -135,7 +135,7 @@ func newLoader(sources Sources) *loader {
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
-		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
+		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, mailedEntries: map[pos]crontabEntry{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}

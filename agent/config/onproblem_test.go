@@ -17,3 +17,11 @@ func TestHeartbeatRequiresDeliveryByDefault(t *testing.T) {
 		assert.Equal(t, want, *got, "with %q", setting)
 	}
 }
+
+func TestMailOfACopiedCrontabKeepsTheJobSetID(t *testing.T) {
+	mailed := mustLoad(t, testHost{sendmail: true}, goldenFile{"a.crontab", "MAILTO=ops\n@daily true\n"})
+	unmailed := mustLoad(t, testHost{}, goldenFile{"a.crontab", "MAILTO=\n@daily true\n"})
+	assert.NotNil(t, mailed.Jobs[0].OnSuccess, "hooks with a recipient")
+	assert.Nil(t, unmailed.Jobs[0].OnSuccess, "hooks without a recipient")
+	assert.Equal(t, unmailed.JobSetID, mailed.JobSetID)
+}

@@ -27,7 +27,7 @@ func (r Sender) addCausingRun(out *report.Report, job *jobspec.Job, id string) {
 	out.Cause += ": " + failed.Cause()
 
 	lines, _ := r.History.Output(job.Name, id) // a report without output is better than none
-	output := job.WithoutKeptOutput(*run.Retain(slices.Values(lines), job.SaveLimit, job.SaveBytes()))
+	output := job.ForReports(*run.Retain(slices.Values(lines), job.SaveLimit, job.SaveBytes()))
 	out.Stdout = report.Output{Captured: output.Stdout.Captured, Text: output.Stdout.Text}
 	out.Stderr = report.Output{Captured: output.Stderr.Captured, Text: output.Stderr.Text}
 }

@@ -145,7 +145,7 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	out.Environ = e.Environ
 	out.Values = e.Run.RecordedValues().All()
 	if e.Result != nil {
-		result := e.Job.WithoutKeptOutput(*e.Result)
+		result := e.Job.ForReports(*e.Result)
 		out.Stdout = report.Output{Captured: result.Stdout.Captured, Text: result.Stdout.Text}
 		out.Stderr = report.Output{Captured: result.Stderr.Captured, Text: result.Stderr.Text}
 	}

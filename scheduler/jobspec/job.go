@@ -64,7 +64,7 @@ type Job struct {
 	MaskSecrets   bool               // hide secrets in captured output
 	SecretEnv     map[string]Secrecy // variables of the agent that the configuration reads secrets from
 
-	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
+	// KeepStdout stores standard output although CaptureStdout is false. FailsWhen does not see it, and of the reports only cron mail does.
 	KeepStdout bool
 
 	Reported Reported
@@ -152,6 +152,14 @@ func (j *Job) UsesLimits() bool { return len(j.Uses) > 0 }
 
 // UsesSharedLimits reports whether the job's slots are counted in the whole cluster. A job never uses both kinds of limits.
 func (j *Job) UsesSharedLimits() bool { return j.UsesLimits() && !j.Uses[0].PerNode }
+
+// ForReports returns the result of a run as its reports see it. Cron mail gets all output.
+func (j *Job) ForReports(result run.Result) run.Result {
+	if j.OnFailure != nil && j.OnFailure.CronMail != nil {
+		return result
+	}
+	return j.WithoutKeptOutput(result)
+}
 
 // WithoutKeptOutput returns the result of a run as it would be without KeepStdout.
 func (j *Job) WithoutKeptOutput(result run.Result) run.Result {

@@ -34,7 +34,7 @@ type CronMail struct {
 	OnlyNonzeroExit bool
 
 	// The account that owns the job. sendmail runs as this account.
-	Login, Home string
+	Login, Home string  // "": those of the agent
 	UID, GID    *uint32 // nil: the agent's own
 	Groups      []uint32
 
@@ -49,12 +49,18 @@ func (h *Hooks) MailsOutput() bool {
 func (c *CronMail) prepare(o *outgoing) (sender, error) {
 	report := o.report
 	exitedWithZero := report.ExitCode != nil && *report.ExitCode == 0
-	if report.Stdout.Text == "" || c.OnlyNonzeroExit && exitedWithZero {
+	output := report.Stdout.Text + report.Stderr.Text // The machine's crontabs have both streams in Stdout.
+	if output == "" || c.OnlyNonzeroExit && exitedWithZero {
 		return nil, nil
+	}
+	if c.Login == "" {
+		own := *c
+		own.Login, own.Home = ownAccount()
+		c = &own
 	}
 	subject := c.subject(report)
 	if program := sendmailPath(); program != "" {
-		return c.sendmailSender(o, program, subject), nil
+		return c.sendmailSender(o, program, subject, output), nil
 	}
 	if c.Server == nil {
 		o.reporter.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
@@ -70,7 +76,7 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 		server.From = c.From
 	}
 	server.HTML = strings.HasPrefix(c.ContentType, "text/html")
-	return server.transfer(o, subject, c.decoded(report.Stdout.Text))
+	return server.transfer(o, subject, c.decoded(output))
 }
 
 // subject returns the subject that cron uses, which names the account, the host and the command.
@@ -82,8 +88,7 @@ func (c *CronMail) subject(report *Report) string {
 
 // sendmailSender returns a sender that follows a long mail with a short one if sendmail refuses the long mail. sendmail
 // does not announce its size limit, and has no exit code for it.
-func (c *CronMail) sendmailSender(o *outgoing, program, subject string) sender {
-	output := o.report.Stdout.Text
+func (c *CronMail) sendmailSender(o *outgoing, program, subject, output string) sender {
 	return func(ctx context.Context) (string, error) {
 		answer, err := o.commandSender(c.sendmail(program, o.report, subject, output))(ctx)
 		if !errors.Is(err, errExitCode) || len(output) <= shortMailBytes {

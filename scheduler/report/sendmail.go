@@ -36,6 +36,15 @@ func sendmailPath() string {
 // HasSendmail reports whether this machine has a sendmail program.
 func HasSendmail() bool { return sendmailPath() != "" }
 
+// ownAccount returns the account of the agent, or root if a container runs it under a user ID without a name.
+func ownAccount() (login, home string) {
+	account, err := user.Current()
+	if err != nil {
+		return "root", "/"
+	}
+	return oneLine(account.Username), account.HomeDir
+}
+
 // accountMailFooter explains a mail that nobody has configured.
 const accountMailFooter = "yacron2 sends this mail because its configuration has no onProblem section.\n" +
 	"Add that section to choose other receivers, or set \"onProblem: {}\" to turn the mail off."
@@ -50,11 +59,7 @@ func prepareAccountMail(o *outgoing) (sender, error) {
 	if err != nil {
 		return nil, err
 	}
-	account, err := user.Current()
-	if err != nil { // A container may run under a user ID that has no name.
-		account = &user.User{Username: "root", HomeDir: "/"}
-	}
-	login := oneLine(account.Username)
+	login, home := ownAccount()
 	lines := []string{
 		"From: " + login + " (yacron2)",
 		"To: " + login,
@@ -73,7 +78,7 @@ func prepareAccountMail(o *outgoing) (sender, error) {
 	}
 	return o.commandSender(run.Spec{
 		Argv:   []string{program, "-i", "-t"},
-		Env:    []string{sendmailSearchPath, "HOME=" + account.HomeDir, "LOGNAME=" + login, "USER=" + login},
+		Env:    []string{sendmailSearchPath, "HOME=" + home, "LOGNAME=" + login, "USER=" + login},
 		Dir:    "/",
 		Input:  strings.Join(lines, "\n") + "\n",
 		Stderr: o.reporter.cfg.Stderr,
