@@ -41,6 +41,7 @@ const (
 	CodeNoNode        = "no-node"        // no node both matches the job's selector and has the cluster's jobs
 	CodeHostDown      = "host-down"      // no node that may run the job answers
 	CodeNotReady      = "not-ready"      // the node that would run the job lacks a prerequisite
+	CodeNeverFires    = "never-fires"    // the schedule has no future firing, and is not that of a one-time job
 	CodeInterrupted   = "interrupted"    // the node of a run does not answer
 	CodeBlocked       = "last-failed"    // onlyIfLastSucceeded skips the firings
 	CodeStranded      = "stranded"       // the job waits for a run on a node that does not answer

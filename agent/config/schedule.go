@@ -101,7 +101,7 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	switch {
 	case last.IsZero():
 		b.warn(n.pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
-	case s.Prev(last.Add(-time.Nanosecond), loc).IsZero():
+	case s.FiredOnce(b.host.now, loc):
 		b.note(n.pos, "schedule", "no future firings: the only one was at "+lastText, "")
 	default:
 		b.warn(n.pos, "schedule", "no future firings: the last one was at "+lastText, "")

@@ -44,7 +44,7 @@ func (f *condition) isQuiet() bool { return f.retryAhead || f.tolerated || f.dra
 
 // rules find what is wrong with a job, the worst first.
 var rules = []func(subject) []condition{
-	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock,
+	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock, subject.neverFires,
 	subject.failing, subject.interrupted, subject.lostBefore, subject.missed,
 	subject.stranded, subject.overdue, subject.unaccounted,
 }
@@ -87,7 +87,8 @@ func (v *Verdict) add(f condition) {
 // stoppedOn reports whether a condition keeps the job from running on a node.
 func (v Verdict) stoppedOn(node string) bool {
 	return slices.ContainsFunc(v.conditions, func(f condition) bool {
-		return f.Kind == api.ConditionStopped && (!v.subject.PerHost || f.Node == "" || f.Node == node)
+		preventsStarts := f.Kind == api.ConditionStopped && f.Code != api.CodeNeverFires
+		return preventsStarts && (!v.subject.PerHost || f.Node == "" || f.Node == node)
 	})
 }
 

@@ -143,6 +143,12 @@ func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
 // DayMatchOr would add firings. It is false for a Union.
 func (s *Schedule) DependsOnDayMatch() bool { return s.bothDays }
 
+// FiredOnce reports whether exactly one firing is at or before the given time.
+func (s *Schedule) FiredOnce(until time.Time, loc *time.Location) bool {
+	last := s.Prev(until, loc)
+	return !last.IsZero() && s.Prev(last.Add(-time.Nanosecond), loc).IsZero()
+}
+
 // Warnings returns human-readable descriptions of likely mistakes in the schedule.
 func (s *Schedule) Warnings() []string { return slices.Clone(s.warnings) }
 
