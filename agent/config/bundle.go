@@ -54,6 +54,7 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	defer root.Close()
 	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: root}
 	files := l.files.directory(dir, b)
+	l.files.warnOfSkippedFiles()
 	if l.errors == 0 { // a broken file includes nothing
 		b.noteLeftOut(l.collector)
 	}

@@ -199,6 +199,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 		if d.Job != "" && d.Job != c.list[i].Job {
 			c.list[i].More++
 		}
+		c.list[i].Ignored = c.list[i].Ignored || d.Ignored
 		return
 	}
 	if c.kept[d.Severity] >= maxDiagnostics {

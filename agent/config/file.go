@@ -35,6 +35,7 @@ type fileReader struct {
 	root      bool                               // the agent runs as root
 	starting  bool                               // see Sources
 	project   *node                              // of the Bundle; nil: none
+	skipped   []skippedFile
 }
 
 // file is one file that was read, with what it includes.
@@ -89,14 +90,28 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 				files = append(files, r.open(path, readfile.Regular, nil))
 			}
 		case isConfigName(strings.ToLower(name)):
-			r.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
+			r.skipped = append(r.skipped, skippedFile{path, "this file is not read: the extension must be lower case", ""})
 		case filepath.Ext(name) == "":
 			if text, err := readfile.Regular(path, 64<<10); err == nil && looksLikeCrontab(readfile.UTF8(text), false) {
-				r.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
+				r.skipped = append(r.skipped, skippedFile{path, "this file looks like a crontab, and is not read", "rename it to end in .crontab"})
 			}
 		}
 	}
 	return files
+}
+
+// skippedFile is a file in a directory that seems to have jobs, but is not loaded because of its name.
+type skippedFile struct{ path, message, hint string }
+
+// warnOfSkippedFiles is called after all files have been read, because an include or the crontabs section may name a
+// skipped file.
+func (r *fileReader) warnOfSkippedFiles() {
+	for _, f := range r.skipped {
+		if !r.disk.watched[absolute(f.path)] {
+			r.add(inFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
+		}
+	}
+	r.skipped = nil
 }
 
 // HasFiles reports whether a directory has files that Load would read. It returns true if the

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
@@ -65,15 +64,20 @@ func (b *jobBuilder) resources() {
 }
 
 // checkLimit warns once for each key that this machine cannot enforce. It is not an error, because
-// the nodes of a cluster share their jobs, and files are validated on other machines.
+// the nodes of a cluster share their jobs, and files are validated on other machines. A job that can run here without
+// its memoryLimit endangers the machine, so that warning is also a problem of the node.
 func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
-	if limit == (cgroup.Limits{}) || b.disk.portable || slices.Contains(b.checkedLimits, key) {
+	isProblem := limit.Memory != 0 && b.job.Enabled && !b.job.Excluded
+	wasProblem, wasChecked := b.checkedLimits[key]
+	if limit == (cgroup.Limits{}) || b.disk.portable || wasChecked && (wasProblem || !isProblem) {
 		return
 	}
-	b.checkedLimits = append(b.checkedLimits, key)
+	b.checkedLimits[key] = isProblem
 	if err := b.host.CheckLimits(limit); err != nil {
 		n := b.all.get(key)
-		b.warn(n.pos, key, spell(n, key)+" has no effect here: "+err.Error(),
-			"the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory")
+		b.add(n.pos, Diagnostic{
+			Severity: Warning, Key: key, Ignored: isProblem, Message: spell(n, key) + " has no effect here: " + err.Error(),
+			Hint: "the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory",
+		})
 	}
 }

@@ -39,10 +39,10 @@ type jobReader struct {
 	envFiles       memo[string, envFile]
 	entries        [32]entry // of jobBuilder.all, reused for each job
 	lastEnv        sharedEnv
-	lastRunAs      *Account       // consecutive jobs with the same account share it
-	checkedZone    bool           // see checkLocalZone
-	checkedLimits  []string       // see checkLimit
-	checkedSecrets map[*node]bool // see checkSecretFile
+	lastRunAs      *Account        // consecutive jobs with the same account share it
+	checkedZone    bool            // see checkLocalZone
+	checkedLimits  map[string]bool // see checkLimit
+	checkedSecrets map[*node]bool  // see checkSecretFile
 }
 
 // read builds the jobs of all files and checks the rules that involve several of them.

@@ -135,7 +135,8 @@ func newLoader(sources Sources) *loader {
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
-		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, mailedEntries: map[pos]crontabEntry{},
+		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, checkedLimits: map[string]bool{},
+		mailedEntries: map[pos]crontabEntry{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
@@ -248,6 +249,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem.IsConfigured())
 	}
 	cfg.markReportedEvents()
+	l.files.warnOfSkippedFiles()
 	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {

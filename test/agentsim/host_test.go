@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // Obstacle implements agent.Machine. Working directories are below the directory of the node.
@@ -39,6 +40,8 @@ type host struct {
 
 func (host) Root() bool     { return true }
 func (host) CronRuns() bool { return false }
+
+func (host) CheckLimits(cgroup.Limits) error { return nil }
 
 func (host) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
 
