@@ -47,6 +47,7 @@ type Agent struct {
 	backends   *backends
 	diagnosis  *diagnosis
 	inspector  *inspect.Inspector
+	jobFiles   inspect.JobFiles
 	web        *httpapi.Server
 
 	// change serialises Start, Reload and Stop.

@@ -270,6 +270,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 	a.storeCrontabAccounts(cfg)
 	a.rememberPeers(cfg.Cluster)
+	a.jobFiles.Loaded(a.history, cfg, a.clock.Now())
 }
 
 // applyMembership passes a change of the roster on to gossip. It does not reload the configuration files,

@@ -132,6 +132,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		Node:         a.node,
 		Current:      a.config.Load,
 		Loaded:       func() inspect.LoadStatus { return *a.loaded.Load() },
+		JobFiles:     &a.jobFiles,
 		Preflight:    a.preflight.Lack,
 		Dispatcher:   a.dispatcher,
 		History:      a.history,

@@ -54,6 +54,8 @@ const (
 
 	// CodeJobRemoved is used only in onProblem, for a run that has failed after its job was removed or renamed.
 	CodeJobRemoved = "job-removed"
+	// CodeFileEmptied is used only in onProblem, for a configuration file that had jobs and has become empty.
+	CodeFileEmptied = "file-emptied"
 	// CodeDatesEnd and CodeTokenExpires mean that a file in except, or a reusable token, runs out. They are used with
 	// KindTrouble, but do not change the exit code of status.
 	CodeDatesEnd     = "dates-end"

@@ -63,6 +63,9 @@ type Config struct {
 	// directories, env_files, except files and secret files.
 	Files []string
 
+	// JobFiles has the number of jobs in each of the host's configuration files that has jobs or is empty, by absolute path.
+	JobFiles map[string]int
+
 	// Explanation holds the origin of each value; nil unless Sources.Explain.
 	Explanation *Explanation
 

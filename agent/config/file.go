@@ -41,7 +41,8 @@ type fileReader struct {
 // file is one file that was read, with what it includes.
 type file struct {
 	src      *source
-	depth    int // position in loader.chain, from 1; 0 after it was read
+	isEmpty  bool // it contains nothing but comments
+	depth    int  // position in loader.chain, from 1; 0 after it was read
 	includes []*file
 	defaults *node // inherited and own ones; nil if there are none
 	jobs     []rawJob
@@ -112,6 +113,17 @@ func (r *fileReader) warnOfSkippedFiles() {
 		}
 	}
 	r.skipped = nil
+}
+
+// jobFiles returns the value of Config.JobFiles.
+func (r *fileReader) jobFiles() map[string]int {
+	counts := make(map[string]int)
+	for path, f := range r.files {
+		if f != nil && f.src.bundle == nil && (len(f.jobs) > 0 || f.isEmpty) {
+			counts[path] = len(f.jobs)
+		}
+	}
+	return counts
 }
 
 // HasFiles reports whether a directory has files that Load would read. It returns true if the
@@ -220,6 +232,7 @@ func (r *fileReader) read(src *source) *file {
 		}
 	}
 	r.addAll(problems)
+	f.isEmpty = len(root.members()) == 0 || src.dialect == crontabDialect && len(root.get("jobs").elements()) == 0
 	if root.is(mapping) {
 		r.fill(f, root)
 	} else if root != nil && len(problems) == 0 {

@@ -250,6 +250,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.markReportedEvents()
 	l.files.warnOfSkippedFiles()
+	cfg.JobFiles = l.files.jobFiles()
 	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {

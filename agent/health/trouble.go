@@ -80,6 +80,14 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 	return troubles
 }
 
+// EmptiedFile returns the message about a configuration file that has lost its jobs.
+func EmptiedFile(node, file string, jobs int) Problem {
+	p := Trouble(api.CodeFileEmptied, node, "The file "+file+" has become empty, which has removed "+countText(jobs, "job")+".", boundedPart(file))
+	p.Repair = "If that was not intended, restore the file."
+	p.Grace = 0
+	return p
+}
+
 // AfterFailedReload says what is in effect after a failed reload. See api.ConfigStatus.SettingsLoaded.
 func AfterFailedReload(settingsLoaded bool) string {
 	if settingsLoaded {

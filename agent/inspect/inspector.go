@@ -30,6 +30,7 @@ type Config struct {
 	Node         func() string         // returns the name of this node
 	Current      func() *config.Config // returns the configuration in effect
 	Loaded       func() LoadStatus
+	JobFiles     *JobFiles
 	Preflight    func(job string) string // see readiness.Preflight.Lack
 	Dispatcher   *scheduler.Dispatcher
 	History      *history.DB

@@ -86,6 +86,7 @@ func (s *snapshot) troubles() health.List {
 	for _, host := range s.hosts {
 		for _, p := range host.Report.Troubles {
 			p.Node = host.Name
+			p.Past = p.IsEvent()
 			p.SelfReported = !health.IsWarning(p.Code) // The status command of older versions fails for the others.
 			if host.Down {
 				list.AddChecks(health.UnknownCheck(p.Key))

@@ -193,6 +193,7 @@ func same(t *testing.T, a, b *config.Config, where string) {
 	}
 	x, y := *a, *b
 	x.Files, y.Files, x.Jobs, y.Jobs = nil, nil, nil, nil
+	x.JobFiles, y.JobFiles = nil, nil
 	x.Ambiguities, y.Ambiguities = config.Ambiguities{}, config.Ambiguities{}
 	if !reflect.DeepEqual(x, y) {
 		t.Errorf("%s: two configurations:\n%+v\n%+v", where, x, y)
