@@ -199,7 +199,7 @@ func (x *contractRun) answers() {
 		{"GET", "/overview", nil, "", 200, mediaJSON, `{"jobs":`},
 		{"GET", "/removed-runs", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/problems?kind=other", asJSON, "", 400, mediaJSON, `{`},
-		{"GET", "/node", nil, "", 200, mediaJSON, `{"name":"node-a"}`},
+		{"GET", "/node", nil, "", 200, mediaJSON, `{"name":"node-a","no_alerts":"set onProblem, or install sendmail"}`},
 		{"GET", "/actions", nil, "", 200, mediaJSON, `{"actions":[`},
 		{"GET", "/actions?cursor=x", nil, "", 400, "text/plain; charset=utf-8", "cursor must be"},
 		{"GET", "/audit?from=2h", nil, "", 200, mediaJSON, `{"node":"node-a"`},
