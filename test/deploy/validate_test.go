@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -140,18 +139,30 @@ func TestConfigurationsAreValid(t *testing.T) {
 	}
 }
 
-// A configuration of yacron2 1.2 loads with warnings, and the migrated one has the same jobs.
+// A configuration of yacron2 1.2 is valid once its ambiguous schedule is settled, and the migrated one has the same jobs.
 func TestMigration(t *testing.T) {
 	examples := testutil.CopyDir(t, filepath.Join(root, "example"))
 	at := func(name string) string { return filepath.Join(examples, "migrate-from-yacron2", name) }
 	_, stderr, code := testcluster.Command(t, "validate", at("before.yaml"))
 	assert.Equal(t, 1, code, "exit code of validate")
 	assert.Contains(t, stderr, "add dayMatch: and", "output of validate")
-	before, diags := config.Load(config.Sources{Files: []string{at("before.yaml")}})
-	require.NotNil(t, before, "an agent should load the file: %v", diags)
+	old, err := os.ReadFile(at("before.yaml"))
+	require.NoError(t, err)
+	settled := strings.Replace(string(old), "defaults:\n", "defaults:\n  dayMatch: and\n", 1)
+	require.NoError(t, os.WriteFile(at("before.yaml"), []byte(settled), 0o600))
+
+	stdout, stderr, code := testcluster.Command(t, "validate", "-format=json", at("before.yaml"))
+	var result struct {
+		Diagnostics []struct{ Severity, Message string }
+	}
+	if err := json.Unmarshal([]byte(stdout), &result); err != nil || code != 0 {
+		t.Fatalf("validate (%d, %v): %s%s", code, err, stdout, stderr)
+	}
 	var warnings []string
-	for _, d := range diags.Warnings() {
-		warnings = append(warnings, d.Message)
+	for _, d := range result.Diagnostics {
+		if d.Severity == "warning" {
+			warnings = append(warnings, d.Message)
+		}
 	}
 	want := []string{"Python logging"}
 	for _, text := range want {
@@ -159,11 +170,14 @@ func TestMigration(t *testing.T) {
 			t.Errorf("no warning says %q", text)
 		}
 	}
-	if len(warnings) != 1+len(want) {
+	if len(warnings) != len(want) {
 		t.Errorf("warnings: %q", warnings)
 	}
+	before, _, _ := testcluster.Command(t, "validate", "-job-set-id", at("before.yaml"))
 	after, _, _ := testcluster.Command(t, "validate", "-job-set-id", at("after.yaml"))
-	assert.Equal(t, before.JobSetID+"\n", after, "job-set ID of after.yaml")
+	if before != after || !strings.HasPrefix(before, "v1:") {
+		t.Errorf("job sets %q and %q", before, after)
+	}
 }
 
 // Every example is covered by a test.
