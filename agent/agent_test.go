@@ -25,6 +25,7 @@ import (
 func TestMain(m *testing.M) {
 	testutil.Parallel(8)
 	testutil.HideSendmail()
+	testutil.UseUTC()
 	goleak.VerifyTestMain(m)
 }
 

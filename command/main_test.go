@@ -38,6 +38,7 @@ func TestMain(m *testing.M) {
 		os.Exit(Run(os.Args[1:], env))
 	}
 	testutil.HideSendmail()
+	testutil.UseUTC()
 	goleak.VerifyTestMain(m)
 }
 
