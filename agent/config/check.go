@@ -255,12 +255,12 @@ func (c checker) unknown(e entry, f *field) {
 		hint = "jobs cannot inherit this key: set it in each job"
 	case foreign != "":
 		hint = foreign
+	case f == overrideKeys && slices.Contains(jobKeys.keyNames(d), e.key):
+		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && jobKeys.key(e.key) != nil:
 		hint = "this key belongs to a job: indent it to the same level as the job's name"
-	case f == overrideKeys && slices.Contains(jobKeys.keyNames(d), e.key):
-		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case len(places) > 0:
 		hint = c.placeHint(places)
 	case nested != "":

@@ -8,7 +8,7 @@ import (
 )
 
 // overridableKeys are the job keys that crontabs.overrides can set.
-var overridableKeys = jobKeys.only("description", "concurrencyPolicy", "executionTimeout", "failsWhen", "sla")
+var overridableKeys = jobKeys.only("description", "labels", "uses", "concurrencyPolicy", "executionTimeout", "failsWhen", "sla")
 
 // overrideKeys is one item of crontabs.overrides.
 var overrideKeys = object("", append([]*field{
@@ -77,7 +77,9 @@ func (m *machineCrontabs) readOverrides(section *node) (overrides []override) {
 // checkOverride checks the values of an override even if it matches no entry. Otherwise a later edit of a crontab
 // could make the whole configuration invalid.
 func (m *machineCrontabs) checkOverride(settings *node) {
-	m.override(rawJob{own: mappingOf(settings.pos), job: new(m.defaultJob)}, settings)
+	sample := new(m.defaultJob)
+	sample.Local = true
+	m.override(rawJob{own: mappingOf(settings.pos), job: sample}, settings)
 
 	stderr := settings.get("failsWhen").get("producesStderr")
 	if enabled, _ := parseBool(textOr(stderr, "")); enabled {
@@ -106,6 +108,7 @@ func (m *machineCrontabs) mergeIntoMatches(byName map[string]*node, pattern, set
 func (m *machineCrontabs) override(entry rawJob, settings *node) {
 	b := &jobBuilder{m.jobReader, &entry, settings}
 	b.readKeys()
+	b.uses()
 	b.noteBackground()
 	for _, e := range settings.entries {
 		entry.own.set(e) // for config show

@@ -119,6 +119,8 @@ func (b *jobBuilder) key(key string, n *node) {
 		b.name(key, n)
 	case "description":
 		b.description(n)
+	case "labels":
+		j.Labels = b.labels(n, key)
 	case "approval":
 		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
 			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")

@@ -122,6 +122,7 @@ type canonical struct {
 	Distribution        election.Distribution `json:"distribution,omitempty"`
 	Poll                *jobspec.Poll         `json:"poll,omitempty"`
 	RenamedFrom         string                `json:"renamedFrom,omitempty"`
+	Labels              map[string]string     `json:"labels,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -207,7 +208,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 	for _, p := range j.Parameters {
 		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values, p.From, p.Required})
 	}
-	c.Poll = j.Poll
+	c.Poll, c.Labels = j.Poll, j.Labels
 	c.RenamedFrom = j.RenamedFrom
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval

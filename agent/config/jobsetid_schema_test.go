@@ -17,6 +17,7 @@ var keyValues = map[string][]string{
 	"schedule.year":        {`"2098"`, `"2099"`},
 	"except":               {`"*-12-24"`, `"*-12-25"`},
 	"after":                {`["first"]`, `["second"]`},
+	"labels":               {`{"team": "a"}`, `{"team": "b"}`},
 	"uses":                 {`["db"]`, `["net"]`},
 	"timezone":             {`"Europe/Paris"`, `"Asia/Tokyo"`},
 	"env_file":             {`"A.env"`, `"B.env"`},

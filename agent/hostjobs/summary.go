@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/clip"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -40,6 +41,7 @@ type Summary struct {
 	Delay   time.Duration `json:"delay,omitempty"`
 
 	Description   string                    `json:"description,omitempty"`
+	Labels        map[string]string         `json:"labels,omitempty"`
 	RenamedFrom   string                    `json:"renamed_from,omitempty"`
 	After         []string                  `json:"after,omitempty"`
 	Concurrency   jobspec.ConcurrencyPolicy `json:"concurrency"`
@@ -76,7 +78,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 	plain := j.Schedule.Plain()
 	s := Summary{
 		Text: j.ScheduleText, Schedule: plain.Save(), Zone: j.Timezone, Delay: status.Delay,
-		Description: j.Description, RenamedFrom: j.RenamedFrom, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
+		Description: j.Description, Labels: j.Labels, RenamedFrom: j.RenamedFrom, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Lineage: status.Lineage, Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
@@ -140,6 +142,9 @@ func (s Summary) job(name string) *jobspec.Job {
 	}
 	if election.Printable(s.RenamedFrom, history.MaxName) {
 		j.RenamedFrom = s.RenamedFrom
+	}
+	if jobset.CheckLabels(s.Labels) == nil {
+		j.Labels = s.Labels
 	}
 	if s.AllDone {
 		j.TriggerRule = jobspec.AllDone

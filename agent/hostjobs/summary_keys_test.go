@@ -25,6 +25,7 @@ import (
 // jobspec.Job with the same name.
 var sharedKeys = map[string]any{
 	"description":       "Ask the database team",
+	"labels":            map[string]string{"team": "data"},
 	"renamedFrom":       "dump-all",
 	"after":             []string{"dump"},
 	"approval":          true,

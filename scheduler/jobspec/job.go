@@ -23,6 +23,8 @@ type Job struct {
 	DisabledReason string
 	Version        int64  // the version of the applied files that define the job; 0 for the host's own files
 	Description    string // for people: at most 2,000 characters, which may be several lines
+	// Labels are checked by jobset.CheckLabels. The map is nil for a job without labels, and must not be changed.
+	Labels map[string]string `json:",omitempty"`
 
 	Schedule     *schedule.Schedule // parsed; never nil
 	ScheduleText string             // as configured; a schedule given as a map is converted to five or six fields

@@ -1,0 +1,57 @@
+package jobset
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestSelectionMatches(t *testing.T) {
+	labels := map[string]string{"team": "billing", "query": "a=b"}
+	for _, c := range []struct {
+		patterns, labels string
+		want             bool
+	}{
+		{"", "", true},
+		{"invoices", "", true},
+		{"invoice", "", false},
+		{"export-* in*s", "", true},
+		{"", "team=billing", true},
+		{"", "query=a=b team=billing team=billing", true},
+		{"", "team=bill*", false},
+		{"", "team=billing urgency=page", false},
+		{"in*", "team=billing", true},
+		{"export-*", "team=billing", false},
+	} {
+		selection, err := Parse(strings.Fields(c.patterns), strings.Fields(c.labels))
+		require.NoError(t, err)
+		assert.Equal(t, c.want, selection.Matches("invoices", labels), "patterns %q, labels %q", c.patterns, c.labels)
+	}
+}
+
+func TestParseRefusesBadLabels(t *testing.T) {
+	var tooMany []string
+	for i := range MaxLabels + 1 {
+		tooMany = append(tooMany, fmt.Sprintf("key%d=x", i))
+	}
+	for want, labels := range map[string][]string{
+		"must have the form KEY=VALUE":  {"team"},
+		`"" is not a valid key`:         {"=x"},
+		`"1a" is not a valid key`:       {"1a=x"},
+		`"a-b" is not a valid key`:      {"a-b=x"},
+		"key of a label can have":       {strings.Repeat("k", 64) + "=x"},
+		"must not be empty":             {"team="},
+		"at most 63 characters, not 64": {"team=" + strings.Repeat("é", 64)},
+		"not printable":                 {"team=a\nb"},
+		"no job can have both":          {"team=a", "team=b"},
+		"at most 16 labels":             tooMany,
+	} {
+		_, err := Parse(nil, labels)
+		assert.ErrorContains(t, err, want)
+	}
+	_, err := Parse(nil, append(tooMany[2:], "team="+strings.Repeat("é", 63)))
+	assert.NoError(t, err, "labels at the limits")
+}
