@@ -46,16 +46,32 @@ func TestCancelOneRunOnAnotherNode(t *testing.T) {
 	require.NoError(t, there.client.Cancel(t.Context(), "long"))
 }
 
-func TestSearchReadsTheWholeOutputAndNamesWhatItOmits(t *testing.T) {
+// search returns the result of a search for the word needle.
+func (a *testAgent) search() (result api.SearchResult) {
+	a.t.Helper()
+	require.NoError(a.t, json.Unmarshal([]byte(a.wantStatus("GET", "/output?text=needle&coverage=true", 200)), &result))
+	return result
+}
+
+func TestSearchReadsTheWholeStoredOutput(t *testing.T) {
+	t.Parallel()
+	const jobs = `jobs: [{name: talk, schedule: manual, captureStdout: true, command: "echo Needle; seq 50000"}]`
+	durable := startNode(t, "node-a", jobs, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })
+	durable.finishedRun("talk")
+	assert.Len(t, durable.search().Found, 1, "matches in the first line")
+
+	forgetful := startNode(t, "node-a", jobs, "", nil, func(o *Options) { o.Stdout = &testutil.Buffer{} })
+	forgetful.finishedRun("talk")
+	want := []string{"1 of the runs on node-a could not be searched completely, because not all output is stored."}
+	assert.Equal(t, want, forgetful.search().Omissions, "omissions without a data directory")
+}
+
+func TestSearchNamesAMissingNode(t *testing.T) {
 	t.Parallel()
 	agents := startCluster(t, 3, `jobs: [{name: talk, schedule: manual, captureStdout: true, command: "echo Needle; seq 500"}]`, "")
 	awaitLeader(t, agents)
 	id := agents[1].finishedRun("talk", agents[0])
-	search := func() (result api.SearchResult) {
-		body := agents[0].wantStatus("GET", "/output?text=needle&coverage=true", 200)
-		require.NoError(t, json.Unmarshal([]byte(body), &result))
-		return result
-	}
+	search := agents[0].search
 	result := search()
 	require.Len(t, result.Found, 1, "matches")
 	assert.Equal(t, id, result.Found[0].RunID, "the run with the match")

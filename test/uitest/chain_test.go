@@ -56,6 +56,7 @@ func TestChain(t *testing.T) {
 	p.Click("chain-list a")
 	p.SeeText(page, "dump-shop has not run yet")
 	p.ClickButton(page, "Run the chain")
+	p.Click(submit)
 	p.SeeText(page, "needs approval at step 5 of 6")
 	p.SeeText(step("load-reports", "succeeded"), " on yacron-", "after copy-dump, check-dump")
 	for _, size := range []browser.Size{browser.Phone, browser.Desktop} {
@@ -72,9 +73,10 @@ func TestChain(t *testing.T) {
 	p.Await("a new second, which identifies the next round", "Date.now() > Date.parse(one('chain-page h2 a').hash.split('/')[2]) + 1000")
 	broken.open(t)
 	p.ClickButton(page, "Run the chain")
+	p.Click(submit)
 	p.SeeText(page, "stopped at step 4 of 6")
 	p.SeeText(step("load-reports", "failed"), "unknown column <discount>")
-	p.SeeText(browser.TestID("rounds"), "failed")
+	p.SeeText(browser.TestID("rounds"), "rejected")
 	examineEverywhere(t, p, "chain")
 
 	fixed.open(t)

@@ -187,7 +187,7 @@ func TestOneList(t *testing.T) {
 	require.NoError(t, err)
 	assert.False(t, busy.Running, "a second copy should not be running")
 	assert.Nil(t, busy.LastRun, "a second copy should not have run")
-	p.Click(button(jobPage, "cancel-button"))
+	confirm(p, "cancel-button")
 	p.SeeText(jobPage, "Cancelled at")
 	g.open(t)
 

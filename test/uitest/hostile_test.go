@@ -52,7 +52,7 @@ func TestHostileText(t *testing.T) {
 	unharmed("the job page and the filter")
 
 	p.Click(row("print"))
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(logView, attack, "red bold", "moved", "right to left", "end of it", "orange", "a link that is none")
 	unharmed("the log")
 	shown := p.Text(logView)

@@ -54,7 +54,7 @@ func TestRunAndCancel(t *testing.T) {
 	p.Click(row("long"))
 	places := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`)
 	browser.Eval[bool](p, "!!window.kept.push(one('[data-testid=run-button]'), one('[data-testid=cancel-button]'))")
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(jobPage, "running")
 	if replaced := browser.Eval[string](p, "window.kept.filter((e) => !e.isConnected).map((e) => e.outerHTML).join()"); replaced != "" {
 		t.Errorf("an update has replaced %s", replaced)
@@ -63,7 +63,7 @@ func TestRunAndCancel(t *testing.T) {
 		t.Errorf("the buttons moved from %s to %s", places, got)
 	}
 	browser.Eval[bool](p, "one('[data-testid=run-button]').dispatchEvent(new MouseEvent('click', {detail: 2}))")
-	p.Click(button(jobPage, "cancel-button"))
+	confirm(p, "cancel-button")
 	testcluster.Eventually(t, "the end", lastOutcome(owner, "long", "cancelled"))
 	p.SeeText(jobPage, "cancelled via")
 	if starts := strings.Count(strings.Join(p.Requests(), " "), "/jobs/long/start"); starts != 1 {
@@ -112,7 +112,7 @@ func TestFollowLog(t *testing.T) {
 	p := openAt(t, n, "/#job/talk", browser.Options{})
 	p.See(jobPage)
 	p.See(logView)
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(logView, "first line", "trouble")
 	if got := p.Text(logView); strings.Contains(got, "last line") {
 		t.Errorf("the log tells the future: %q", got)
@@ -122,17 +122,12 @@ func TestFollowLog(t *testing.T) {
 	testcluster.Eventually(t, "the end of the run", lastOutcome(n, "talk", "success"))
 	p.SeeText(jobPage, "done")
 
-	// The page follows the next run automatically.
-	if _, _, code := n.Command("job", "run", "talk"); code != 0 {
-		t.Fatalf("job run: exit code %d", code)
-	}
-	p.Await("the lines of both runs", `['first line', 'last line'].every((line) => text(`+browser.Quote(logView)+`).split(line).length === 3)`)
-	p.SeeText(logView, "end of run output")
-	// The separator appears once and outside the lines, however late the page learns that the run has
-	// ended.
-	if got := browser.Eval[string](p, "all('.rule').length + ' ' + all('.rule .line').length"); got != "1 0" {
-		t.Errorf("ends of runs, and lines within them: %s, want 1 0", got)
-	}
+	// The page follows the next run automatically, and shows only the output of that run.
+	browser.Eval[bool](p, "!!(window.kept = one('.line'))")
+	command(t, n, "job", "run", "-wait", "talk")
+	p.Await("the lines of the first run are gone", "!window.kept.isConnected")
+	p.SeeText(logView, "last line", "End of the output")
+	seeCount(p, ".line", 3)
 }
 
 // A search steps through its matches, and no expression blocks the page.
@@ -143,7 +138,7 @@ func TestSearchLog(t *testing.T) {
 		Command: "for i in 1 2 3; do echo \"order $i (paid)\"; done; printf 'a%.0s' $(seq 3000); echo; echo 'Order 4 [open]'",
 	})
 	p := openAt(t, n, "/#job/talk", browser.Options{})
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(logView, "order 1", "order 4", "End of the output") // the end resets the position among the matches
 	search := browser.TestID("log-search")
 	marked := func(want int, hits string) {
@@ -392,7 +387,7 @@ func TestOpenByAddress(t *testing.T) {
 	n.Reload()
 	p.Visit(n.API() + "/")
 	p.Click(row(".."))
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(logView, "dots")
 	p.Click(browser.TestID("run-list") + " a")
 	p.SeeText(logView, "dots", "End of the output of this run.")
@@ -530,7 +525,7 @@ func TestSearchNamesItsLimit(t *testing.T) {
 	t.Parallel()
 	p := open(t, alone(t, testcluster.Job{Name: "import", Schedule: never, Command: "true"}), browser.Options{})
 	p.Type(filterBox, "order-55501")
-	p.SeeText("output-search", "Not found", "the last 10 runs of each job")
+	p.SeeText("output-search", "Not found", "the last 10 finished runs of each job")
 }
 
 func TestDefinition(t *testing.T) {

@@ -100,6 +100,8 @@ func TestKeyboard(t *testing.T) {
 	p.SeeText(palette, "three")
 	p.Press(kb.Enter)
 	p.Gone(palette)
+	p.SeeText("dialog", "Run three now?", "today's date")
+	p.Click(submit)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "three", "success"))
 
 	// Tab reaches every clickable element, and the focus is visible.

@@ -59,10 +59,20 @@ func button(within, id string) string { return within + " " + browser.TestID(id)
 // banner is one of the warnings on top.
 func banner(kind string) string { return browser.TestID(kind + "-banner") }
 
-// press opens the page of a job, presses a button there and goes back to the list.
+// submit is the button that confirms a dialog.
+const submit = "dialog button[type=submit]"
+
+// confirm presses a button on the page of a job, and confirms its question.
+func confirm(p *browser.Page, id string) {
+	p.Click(button(jobPage, id))
+	p.Click(submit)
+	p.Gone("dialog")
+}
+
+// press opens the page of a job, confirms a button there and goes back to the list.
 func press(p *browser.Page, job, id string) {
 	p.Click(row(job))
-	p.Click(button(jobPage, id))
+	confirm(p, id)
 	p.Press("\x1b")
 	p.Gone(jobPage)
 }

@@ -25,7 +25,7 @@ func TestUpcoming(t *testing.T) {
 	p.See(palette)
 	p.Press("upcoming\r")
 	table := browser.TestID("due-table")
-	seeInOrder(p, table+" a", "near", "yearly", "far")
+	seeInOrder(p, table+" a", "near", "held", "yearly", "far")
 	p.Click(table + ` a[href$=yearly]`)
 	p.SeeText(jobPage, "yearly")
 }

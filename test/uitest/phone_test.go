@@ -29,7 +29,7 @@ func TestPhone(t *testing.T) {
 	p.SeeText(row("talk"), "has not run yet", "2099") // and its next firing
 	p.Click(row("talk"))
 	p.See(jobPage)
-	p.Click(button(jobPage, "run-button"))
+	confirm(p, "run-button")
 	p.SeeText(logView, "wordword")
 	fits("the job page")
 	p.Await("the job page covers the width", "one("+browser.Quote(jobPage)+").getBoundingClientRect().width >= innerWidth - 1")

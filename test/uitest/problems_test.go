@@ -93,7 +93,7 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 	for job, want := range map[string]string{"guarded": "until a manual run succeeds", "flaky": "its retry was dropped", "dump": "cancelled"} {
 		p.Visit(n.API() + "/#job/" + job)
 		p.SeeText(jobPage+" h1", job)
-		p.Click(button(jobPage, "cancel-button"))
+		confirm(p, "cancel-button")
 		p.SeeText(jobPage, want)
 	}
 	p.Visit(n.API() + "/#jobs")
@@ -123,8 +123,8 @@ func TestStopActsOnTheNodeOfTheShownRun(t *testing.T) {
 	testutil.Must(t, err)
 	command(t, a, "job", "run", "each")
 	p := openAt(t, a, "/#job/each/run/"+there.RunID, browser.Options{})
-	p.SeeText(jobPage+" .lead", "yacron-a", "yacron-b")
-	p.Click(button(jobPage, "cancel-button"))
+	p.SeeText(jobPage+" .lead", "Running since", "on yacron-b")
+	confirm(p, "cancel-button")
 	testcluster.Eventually(t, "the end there", lastOutcome(b, "each", "cancelled"))
 	g.open(t)
 	testcluster.Eventually(t, "the end here", lastOutcome(a, "each", "success"))

@@ -190,10 +190,7 @@ func TestLateRefusal(t *testing.T) {
 	p.Type(tokenInput, "to-work")
 	p.Press("\r")
 	p.See(row("job"))
-	const refusals = `performance.getEntriesByType('resource').filter((e) => e.name.endsWith('/cluster') && e.responseStatus === 401 && e.responseEnd > 0).length`
-	before := browser.Eval[int](p, refusals)
 	pass()
-	p.Await("the end of the refusal", fmt.Sprintf("%s > %d", refusals, before))
 	press(p, "job", "run-button")
 	testcluster.Eventually(t, "the run", lastOutcome(c.Nodes[0], "job", "success"))
 	p.Gone(tokenBox)

@@ -22,7 +22,7 @@ parameters:
 	c.Nodes[2].Reload()
 	p := openAt(t, c.Nodes[0], "/#job/resize-images", browser.Options{})
 	const form = "start-page"
-	submit := browser.TestID("start-submit")
+	send := browser.TestID("start-submit")
 	p.SeeText(jobPage, "!mail")
 	p.Press("r")
 	p.SeeText(form, "SINCE='1 hour'", "SIZE=all", "yacron2 run -node owner -wait resize-images")
@@ -38,7 +38,7 @@ parameters:
 	p.SeeText(form+" [role=alert]", "Not started", "SINCE")
 	p.SeeText(form, `-set 'SINCE=it'\''s'`)
 	p.Type("#parameter-SINCE", "2 days")
-	p.Click(submit)
+	p.Click(send)
 	p.SeeText(logView, "resizing small images of the last 2 days")
 	testcluster.Eventually(t, "the run", lastOutcome(c.Nodes[1], "resize-images", "success"))
 
@@ -48,7 +48,7 @@ parameters:
 	p.Click(row("trim"))
 	fromJobMenu(p, "start-button")
 	p.Click("#node-all")
-	p.Click(submit)
+	p.Click(send)
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, "the run on "+n.NodeName, lastOutcome(n, "trim", "success"))
 	}

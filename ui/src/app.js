@@ -9,9 +9,11 @@ import './job-page/job-schedule.js';
 import './job-page/job-why.js';
 import './output/log-view.js';
 import * as actions from './actions/actions.js';
+import { extraRun, offersFor } from './actions/offers.js';
+import { perform } from './actions/perform.js';
 import { jobAddress, segments } from './routing/fragments.js';
 import { toast } from './widgets/toasts.js';
-import { button, find, h, replace } from './lib/dom.js';
+import { button, expireDrawings, find, h, replace } from './lib/dom.js';
 import { HeaderBar } from './shell/header-bar.js';
 import { openHelp } from './shell/shortcuts-dialog.js';
 import { JobList } from './job-list/job-list.js';
@@ -89,7 +91,7 @@ function route() {
 /** Loads the schedule sandbox, and opens it. @param {() => void} closed */
 function openSandbox(closed) {
   import('./on-demand.js').then(
-    (loaded) => loaded.openSandbox(closed),
+    (loaded) => store.link !== 'locked' && loaded.openSandbox(closed), // it must not cover the token dialog
     () => toast('The sandbox could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
   );
 }
@@ -156,6 +158,17 @@ const onSubject = (what) => () => {
 /** @param {(name: string) => void} what */
 const operate = (what) => onSubject((name) => store.may('operate') && what(name));
 
+/** Offers to stop the run that is shown, or else the newest run of a job. @param {string} name */
+function stop(name) {
+  const job = store.entries.get(name)?.job;
+  const offer = page.job === name ? page.offers()?.stop : job && offersFor(job).stop;
+  if (offer) {
+    perform(offer);
+  } else {
+    toast(page.run ? 'This run is not in progress' : `${name} is not running`, 'bad');
+  }
+}
+
 /** @param {number} by */
 const move = (by) => () => {
   if (view === 'jobs') {
@@ -179,8 +192,8 @@ startKeys({
   k: move(-1),
   ArrowUp: move(-1),
   Enter: onSubject((name) => go(jobAddress(name))),
-  r: operate((name) => void actions.run(name, { ask: true })),
-  x: operate((name) => void actions.askCancel(name, page.job === name ? page.shownNode() : undefined)),
+  r: operate((name) => perform(extraRun(name))),
+  x: operate(stop),
   p: operate((name) =>
     store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`),
   ),
@@ -211,6 +224,7 @@ find(document, '.skip', HTMLElement).addEventListener('click', (event) => {
 });
 addEventListener('hashchange', route);
 addEventListener('popstate', route);
+store.on('day', expireDrawings);
 startTokens();
 startNotices();
 store.start();

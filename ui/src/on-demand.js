@@ -1,10 +1,4 @@
-// The views and dialogs that load at the first visit to one of them. They need an agent that answers anyway.
-
-// This import keeps all other modules in one file: see tools/ui/bundle.js.
-import './app.js';
-
-export { openMitigation } from './actions/bulk-dialog.js';
-export { askDecision, askRerun, askRetry, runChain } from './chains/round-dialogs.js';
+// The views that load at the first visit to one of them. They need an agent that answers anyway.
 
 import './actions/action-list.js';
 import './chains/chain-list.js';

@@ -58,6 +58,7 @@ func (p *process) start() (context.Context, error) {
 			chromedp.ExecPath(path),
 			chromedp.DisableGPU,
 			chromedp.Flag("disable-component-update", true),
+			chromedp.Flag("allow-insecure-localhost", true), // for the certificate of a test's own server
 			chromedp.Flag("disable-quic", true),
 			chromedp.Flag("hide-scrollbars", true),
 			chromedp.Flag("font-render-hinting", "none"),

@@ -4,6 +4,7 @@
 import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated } from '../lib/dom.js';
+import { verbs, widened, withLocalTimes } from './action-text.js';
 import { Filters } from '../widgets/filters.js';
 import { listed, utc, when } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
@@ -12,8 +13,7 @@ import { store } from '../state/store.js';
 class ActionList extends HTMLElement {
   #filters = new Filters();
   #list = new PagedList(this.#filters, ['Time', 'Who', 'Action', 'Via', 'Details'], async (query) => {
-    const page = await api.actions(query);
-    this.#list.outdated = true; // not every action has an event
+    const page = await api.actions(widened(query, (name) => store.entries.has(name)));
     return {
       rows: page.actions.map(row),
       next: page.next_cursor,
@@ -28,6 +28,7 @@ class ActionList extends HTMLElement {
       this.#filters.element,
       this.#list.table,
     );
+    store.on('tick', () => this.#list.invalidate()); // not every action has an event
     document.addEventListener('route', () => {
       if (segments()[0] !== 'actions') {
         return;
@@ -35,7 +36,8 @@ class ActionList extends HTMLElement {
       this.#filters.show('#actions', [
         ['job', 'Job or pattern', 'search'],
         ['who', 'Who', 'search'],
-        ['action', 'Action', 'search'],
+        ['action', 'Action', verbs],
+        ['node', 'Node', store.nodes],
         ['from', 'From', 'datetime-local'],
         ['to', 'To', 'datetime-local'],
       ]);
@@ -48,7 +50,9 @@ class ActionList extends HTMLElement {
 function row(a) {
   const changes = /** @type {const} */ (['added', 'changed', 'removed']).filter((kind) => a[kind]?.length);
   const words = (/** @type {(names: string[]) => string} */ join) =>
-    [a.detail, ...changes.map((kind) => `${kind} ${join(a[kind] ?? [])}`)].filter(Boolean).join('; ');
+    [withLocalTimes(a.detail ?? '', store.now()), ...changes.map((kind) => `${kind} ${join(a[kind] ?? [])}`)]
+      .filter(Boolean)
+      .join('; ');
   const [short, whole] = [words(listed), words((names) => names.join(', '))];
   return [
     h('span', { title: utc(a.at) }, when(a.at, store.now(), true)),

@@ -1,13 +1,17 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {DecisionRequest, Job, PlannedPeriod, RemovedRun, Silence, SilenceRequest, Start} from '../api/types.js' */
+/** @import {Job, PlannedPeriod, RemovedRun, RunningRun, Silence, SilenceRequest, Start} from '../api/types.js' */
+/** @import {Offer} from './offers.js' */
 import { failedRun, wereSet } from './earlier-values.js';
 import { startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
-import { count, errorText, when } from '../lib/format.js';
-import { activeRuns, problemsOf } from '../health/job-health.js';
+import { count, errorText, listed, when } from '../lib/format.js';
+import { activeRuns, pausesOf, problemsOf } from '../health/job-health.js';
+import { matches } from '../lib/name-patterns.js';
+import { split } from '../api/qualified-names.js';
+import { valueLines } from '../runs/values.js';
 import { ownerOf } from '../cluster/host-work.js';
 import { stoppedRound } from '../chains/stopped-round.js';
 import { store } from '../state/store.js';
@@ -80,9 +84,9 @@ export async function confirmStart(job, node, ask = false) {
   }
   const round = problemsOf(job).length > 0 ? await stoppedRound(job) : null;
   if (!round) {
-    return (
-      !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, 'This starts one extra run.')], 'Run now')
-    );
+    const where = store.nodes.length > 1 ? ` on ${job.host ?? node}` : '';
+    const effect = `This starts one extra run${where}, with today's date.`;
+    return !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, isolated(effect))], 'Run now');
   }
   return confirmed(
     'The chain will not continue',
@@ -105,7 +109,7 @@ export async function confirmStart(job, node, ask = false) {
  * @param {string} verb past participle
  * @param {() => Promise<Start|Response>} act
  */
-export async function actOnJob(name, verb, act) {
+async function actOnJob(name, verb, act) {
   const done = await attempt(`${name} was not ${verb}`, async () => {
     const answer = await act();
     const namesNode = 'node' in answer && verb === 'started' && store.nodes.length > 1;
@@ -143,90 +147,81 @@ export async function startOnOwner(job, start) {
 }
 
 /**
- * Starts a job, or opens the form if it has parameters or no node to run on.
- * @param {string} name
- * @param {object} [options]
- * @param {boolean} [options.ask] as for confirmStart
- * @param {string} [options.repeated] the ID of the run whose values the form begins with; by default, the run that failed
- * @param {string} [options.node] by default, as in startNode
+ * Asks whether to start a job, or opens the form if the job has parameters or no node to run on.
+ * @param {Offer & {kind: 'run'}} offer by default, the node is that of startNode, and the form repeats the run that failed
  */
-export async function run(name, { ask, repeated, node: chosen } = {}) {
+export async function askRun({ job: name, repeated, node: chosen }) {
   const job = store.entries.get(name)?.job;
   const node = chosen ?? (job ? startNode(job) : '');
   if (job && (job.parameters || wereSet(job.last_run?.values))) {
     location.hash = startAddress(name, repeated || failedRun(job));
   } else if (!job || (!node && !store.allows(job, store.node))) {
     location.hash = startAddress(name);
-  } else if (await confirmStart(job, node || store.node, ask)) {
+  } else if (await confirmStart(job, node || store.node, true)) {
     const start = (/** @type {string} */ on) => api.start(name, on);
     await actOnJob(name, 'started', () => (chosen ? start(chosen) : startOnOwner(job, start)));
   }
 }
 
-/**
- * The node on which to stop a job: the preferred one, this one, or that of its oldest run. '' if no run has begun.
- * @param {string} name
- * @param {string} [preferred]
- */
-function nodeToStop(name, preferred) {
+/** Cancels the runs of a job on this node, or else on the node of its oldest run. @param {string} name */
+export function sendCancel(name) {
   const nodes = store.entries.get(name)?.job.running_on?.map((one) => one.node) ?? [];
-  return [preferred ?? '', store.node].find((node) => nodes.includes(node)) ?? nodes[0] ?? '';
+  return nodes.length === 0 || nodes.includes(store.node) ? api.cancel(name) : api.cancelOn(name, nodes[0]);
 }
 
-/** Cancels the runs of a job on one node. @param {string} name */
-export const sendCancel = (name, node = nodeToStop(name)) =>
-  node && node !== store.node ? api.cancelOn(name, node) : api.cancel(name);
-
-/**
- * Cancels the runs of a job on one node, or else its pending retries.
- * @param {string} name
- * @param {string} [shown] the node of the run that the page shows
- */
-export function cancel(name, shown) {
-  const [job, node] = [store.entries.get(name)?.job, nodeToStop(name, shown)];
-  return job?.retry && !job.running
-    ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
-    : actOnJob(name, node && store.nodes.length > 1 ? `stopped on ${node}` : 'stopped', () => sendCancel(name, node));
+/** Says which run a stop ends. @param {string} name @param {RunningRun} run */
+function stopEffect(name, run) {
+  const at = (/** @type {string} */ instant) => when(instant, store.now(), true);
+  const others = (store.entries.get(name)?.job.running_on?.length ?? 1) - 1;
+  return [
+    `This ends the run that started at ${at(run.started_at)} on ${run.node}${run.firing ? `, for the firing of ${at(run.firing)}` : ''}.`,
+    ...valueLines(run.values).map(([label, text]) => `${label}: ${text.replaceAll('\n', ', ')}`),
+    ...(others > 0 ? [`${count(others, 'other run continues', 'other runs continue')}.`] : []),
+  ];
 }
 
-/** Like cancel, but asks first. @param {string} name @param {string} [shown] */
-export async function askCancel(name, shown) {
-  const job = store.entries.get(name)?.job;
-  if (!job?.running && !job?.retry) {
-    toast(`${name} is not running`, 'bad');
+/** @param {string} name @param {string[]} effects */
+const confirmStop = (name, effects) =>
+  confirmed(
+    `Stop ${name}?`,
+    'stop-dialog',
+    effects.map((text) => h('p', {}, isolated(text))),
+    'Stop',
+  );
+
+/** Asks whether to stop one run, or a start that has no run yet. @param {{job: string, run?: RunningRun}} offer */
+export async function askStop({ job: name, run }) {
+  if (!(await confirmStop(name, run ? stopEffect(name, run) : ['This cancels the start that is waiting.']))) {
     return;
   }
-  const node = nodeToStop(name, shown);
-  const effect = job.running
-    ? `This ends its runs${node && ` on ${node}`}.`
-    : `This drops its pending ${job.polls ? 'poll' : 'retry'}.`;
-  if (await confirmed(`Stop ${name}?`, 'stop-dialog', [h('p', {}, isolated(effect))], 'Stop')) {
-    await cancel(name, node);
+  const verb = run && store.nodes.length > 1 ? `stopped on ${run.node}` : 'stopped';
+  await actOnJob(name, verb, async () => {
+    if (run) {
+      return api.cancelRun(name, run);
+    }
+    if ((await api.job(name)).running_on) {
+      throw new Error('a run has begun meanwhile');
+    }
+    return api.cancel(name);
+  });
+}
+
+/** Asks whether to drop the pending retry or poll of a job. @param {{job: string}} offer */
+export async function askDrop({ job: name }) {
+  const { retry, polls } = store.entries.get(name)?.job ?? {};
+  const firing = retry?.firing ? ` for the firing of ${when(retry.firing, store.now(), true)}` : '';
+  if (await confirmStop(name, [`This drops its pending ${polls ? 'poll' : 'retry'}${firing}.`])) {
+    await actOnJob(name, 'stopped', async () => {
+      if ((await api.job(name)).retry?.firing !== retry?.firing) {
+        throw new Error('that firing has no pending attempt any more');
+      }
+      return api.cancelRetries(name);
+    });
   }
 }
 
-/** Asks whether to stop the runs of a removed job on one node. @param {RemovedRun} removed */
-export async function askCancelRemoved({ job, node }) {
-  if (
-    await confirmed(`Stop ${job}?`, 'stop-dialog', [h('p', {}, isolated(`This ends its runs on ${node}.`))], 'Stop')
-  ) {
-    await actOnJob(job, 'stopped', () => api.cancelOn(job, node));
-  }
-}
-
-/**
- * Opens a dialog whose code is loaded on demand.
- * @param {(dialogs: typeof import('../on-demand.js')) => void} show
- */
-export function openLoaded(show) {
-  import('../on-demand.js').then(show, () =>
-    toast('The dialog could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
-  );
-}
-
-/** @param {string} name @param {DecisionRequest} approval */
-export const decide = (name, approval) =>
-  actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
+/** Asks whether to stop a run of a removed job. @param {RemovedRun} run */
+export const askCancelRemoved = (run) => askStop({ job: run.job, run });
 
 /** @param {{job?: string, match?: string}} which */
 const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
@@ -263,14 +258,29 @@ export async function pause(which, seconds, note) {
   return done;
 }
 
+/** The jobs of a resume that a different pause still covers. @param {{job?: string, match?: string}} which */
+async function stillPaused({ job: name, match = '' }) {
+  if (name !== undefined) {
+    await store.touch(name);
+    return pausesOf(store.entries.get(name)?.job).length > 0 ? [name] : [];
+  }
+  return store
+    .list()
+    .filter(({ job }) => matches(match, split(job.name).name) && pausesOf(job).some((other) => other.match !== match))
+    .map(({ job }) => job.name);
+}
+
 /** Ends a pause. @param {{job?: string, match?: string}} which */
 export async function resume(which) {
   const job = store.entries.get(which.job ?? '')?.job;
-  const send = () => (job?.host && !job.paused?.everywhere ? api.resumeOnHost(job.name) : api.resume(which));
+  const isOnHostOnly = job?.host && !pausesOf(job).some(({ everywhere }) => everywhere);
   const done = await attempt(`${named(which)}: not resumed`, async () => {
-    const { unreached, warning } = await send();
+    const { unreached, warning } = await (isOnHostOnly ? api.resumeOnHost(job.name) : api.resume(which));
     warn(warning);
-    return `${named(which)}: resumed${pending(unreached)}`;
+    const left = await stillPaused(which);
+    const result =
+      left.length > 0 ? `this pause has ended, but a different pause still covers ${listed(left)}` : 'resumed';
+    return `${named(which)}: ${result}${pending(unreached)}`;
   });
   store.refresh();
   return done;

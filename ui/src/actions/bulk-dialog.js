@@ -4,7 +4,7 @@ import * as api from '../api/client.js';
 import { copy, overlaps, sendCancel, startOnOwner } from './actions.js';
 import { failedRun, valuesOfRun } from './earlier-values.js';
 import { open } from '../widgets/dialog.js';
-import { button, h, isolated, setText } from '../lib/dom.js';
+import { actionButton, button, h, isolated, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { withSameError } from '../health/job-health.js';
 import { detail } from '../health/status-text.js';
@@ -49,8 +49,8 @@ export function openMitigation(names) {
   });
   /** @typedef {typeof rows[number]} Row */
   const tally = h('p', { role: 'status', tabindex: '-1' });
-  const startAll = button('', () => void all('started', start, () => true), { class: 'primary' });
-  const cancelAll = button('', () => void all('cancelled', sendCancel, runs), { class: 'danger' });
+  const startAll = actionButton('', () => void all('started', start, () => true), { class: 'primary' });
+  const cancelAll = actionButton('', () => void all('cancelled', sendCancel, runs), { class: 'danger' });
   const abort = button('Abort', () => busy?.abort());
   /** @type {AbortController|null} */
   let busy = null;
@@ -135,7 +135,7 @@ export function openMitigation(names) {
     h(
       'p',
       { class: 'dim' },
-      `Jobs start ${stagger} ms apart on this node, unless a job can only run on a different node.`,
+      `Jobs start ${stagger} ms apart, with today's date and the values of the run that failed. Cancelling ends all runs of a job on one node.`,
     ),
     h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)),
     tally,

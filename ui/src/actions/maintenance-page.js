@@ -3,13 +3,14 @@
 import * as actions from './actions.js';
 import { segments } from '../routing/fragments.js';
 import { withoutOverrides } from '../lib/text-direction.js';
-import { button, h, isolated, replace, setText } from '../lib/dom.js';
+import { actionButton, button, h, isolated, redraw, setText } from '../lib/dom.js';
 import { count, shellWord, when } from '../lib/format.js';
 import { mark } from '../health/status-icons.js';
 import { matches } from '../lib/name-patterns.js';
 import { askSilence, noteAndAuthor } from './silences.js';
 import { PlannedList } from './planned-list.js';
 import { split } from '../api/qualified-names.js';
+import { confirmed } from '../widgets/dialog.js';
 import { store } from '../state/store.js';
 import { foldedJobs, pausedWords, pauses } from '../health/summary.js';
 
@@ -28,6 +29,10 @@ const ends = [
   ],
   ['7 days', () => 7 * 24 * hour],
 ];
+
+/** Says which pause a new one replaces. @param {{until?: string|null, note?: string|null, by?: string|null}} pause */
+const replacement = (pause) =>
+  `This replaces the existing pause${pause.until ? ` until ${when(pause.until, store.now())}` : ''}. ${noteAndAuthor(pause)}`;
 
 class MaintenancePage extends HTMLElement {
   #head = h('h1', { tabindex: '-1' }, 'Pause for maintenance');
@@ -77,7 +82,7 @@ class MaintenancePage extends HTMLElement {
   });
   #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'pause-submit' });
   #preview = h('div', { class: 'preview', 'aria-live': 'polite' });
-  #drawn = '';
+  #isSending = false;
 
   connectedCallback() {
     this.dataset['testid'] = 'maintenance';
@@ -101,13 +106,9 @@ class MaintenancePage extends HTMLElement {
     );
     form.addEventListener('submit', (event) => {
       event.preventDefault();
-      void this.#submit().then((done) => {
-        if (done) {
-          this.#note.value = '';
-          this.#draw();
-        }
-      });
+      void this.#submit();
     });
+    this.#send.addEventListener('click', (event) => event.detail > 1 && event.preventDefault());
     this.append(
       this.#head,
       h(
@@ -168,7 +169,45 @@ class MaintenancePage extends HTMLElement {
     return Math.round(preset ?? (Date.parse(this.#until.value) - start) / 1000) || 0;
   }
 
-  #submit() {
+  /** Why the times in the form cannot be used, or ''. */
+  #timeError() {
+    if (this.#isPlanned && !(this.#start() > store.now())) {
+      return 'Enter a start in the future.';
+    }
+    return this.#seconds() > 0 ? '' : `Enter an end ${this.#isPlanned ? 'after the start' : 'in the future'}.`;
+  }
+
+  /** The pause that the new one would replace, if any. */
+  #replaced() {
+    const { job, match } = this.#chosen();
+    if (this.#isPlanned) {
+      const isSame = (/** @type {import('../api/types.js').PlannedPeriod} */ period) =>
+        period.kind === 'pause' && period.match === match && period.job === (job && split(job).name);
+      return this.#planned.ahead.find((period) => isSame(period) && Date.parse(period.from) === this.#start());
+    }
+    const isOfHost = store.entries.get(job ?? '')?.job.host !== undefined;
+    return pauses().find(
+      (held) => held.job === job && held.match === match && Boolean(held.pause.everywhere) !== isOfHost,
+    )?.pause;
+  }
+
+  async #submit() {
+    if (this.#isSending || this.#timeError()) {
+      return;
+    }
+    this.#isSending = true;
+    const replaced = this.#replaced();
+    const isWanted =
+      !replaced ||
+      (await confirmed('Replace the pause?', 'replace-dialog', [h('p', {}, replacement(replaced))], 'Replace'));
+    if (isWanted && (await this.#request())) {
+      this.#note.value = '';
+    }
+    this.#isSending = false;
+    this.#draw();
+  }
+
+  #request() {
     const [which, start, seconds, note] = [this.#chosen(), this.#start(), this.#seconds(), this.#note.value.trim()];
     if (!this.#isPlanned) {
       return actions.pause(which, seconds, note);
@@ -191,7 +230,7 @@ class MaintenancePage extends HTMLElement {
     const { job, match } = this.#chosen();
     const [now, start, seconds] = [store.now(), this.#start(), this.#seconds()];
     const end = start + 1000 * seconds;
-    const hasStart = !this.#isPlanned || start > now;
+    const [timeError, replaced] = [this.#timeError(), this.#replaced()];
     const period = `${this.#isPlanned ? `from ${when(start, now)} ` : ''}until ${when(end + 500, now)}`; // seconds is rounded
     const chosen =
       job === undefined
@@ -201,70 +240,25 @@ class MaintenancePage extends HTMLElement {
       .filter((entry) => !this.#isPlanned && entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
       .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
     const running = this.#isPlanned ? 0 : chosen.filter((entry) => entry.job.running).length;
-    setText(this.#send, match === '' || !hasStart ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} ${period}`);
-    this.#send.disabled = chosen.length === 0 || seconds <= 0 || !hasStart;
+    setText(this.#send, match === '' || timeError ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} ${period}`);
+    this.#send.disabled = chosen.length === 0 || timeError !== '';
     this.#from.hidden = !this.#isPlanned;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
-    // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([
-      held,
-      due.slice(0, shownFirings).map((entry) => entry.job.name),
-      due.length,
-      running,
-      job,
-      match,
-      Math.round(seconds / 60),
-      this.#isPlanned && [start, hasStart],
-      this.#note.value,
-      store.entries.size,
-    ]);
-    if (key === this.#drawn || this.matches(':active')) {
+    // Replacing an element while it is pressed would lose the click.
+    if (this.matches(':active')) {
       return;
     }
-    this.#drawn = key;
-    replace(
-      this.#names,
-      ...store
-        .list()
-        .slice(0, 1000)
-        .map((entry) => h('option', { value: entry.job.name })),
-    );
-    replace(
-      this.#list,
-      ...held.map((pause) =>
-        h(
-          'li',
-          {},
-          mark('paused', true),
-          h(
-            'span',
-            {},
-            isolated(pausedWords(pause), 'name'),
-            pause.pause.until && ` until ${when(pause.pause.until, now)}`,
-            h('div', { class: 'dim' }, noteAndAuthor(pause.pause)),
-          ),
-          button(
-            'Resume',
-            () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }),
-            { class: 'operates' },
-          ),
-        ),
-      ),
-    );
+    const names = [...store.entries.keys()].slice(0, 1000);
+    redraw(this.#names, names, () => names.map((value) => h('option', { value })));
+    redraw(this.#list, held, () => held.map((pause) => pauseItem(pause, now)));
     const note = withoutOverrides(this.#note.value.trim());
-    if (match === '' || !hasStart) {
-      replace(
-        this.#preview,
+    if (match === '' || timeError) {
+      const hint = timeError || 'Enter a job or a pattern to see which firings the pause would skip.';
+      redraw(this.#preview, hint, () => [
         h('h2', {}, 'What this does'),
-        h(
-          'p',
-          {},
-          hasStart
-            ? 'Enter a job or a pattern to see which firings the pause would skip.'
-            : 'Enter a start in the future.',
-        ),
-      );
+        h('p', { class: timeError && 'is-warning' }, hint),
+      ]);
       return;
     }
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
@@ -282,10 +276,10 @@ class MaintenancePage extends HTMLElement {
         : job === undefined
           ? `-match=${shellWord(match ?? '')}`
           : `${job.startsWith('-') ? '-- ' : ''}${shellWord(this.#isPlanned ? split(job).name : job)}`;
-    replace(
-      this.#preview,
+    const content = [
       h('h2', {}, 'What this does'),
       h('p', {}, chosen.length === 0 ? 'No job matches.' : effect),
+      replaced && h('p', { class: 'remark' }, replacement(replaced)),
       due.length > 0
         ? h(
             'ul',
@@ -307,8 +301,27 @@ class MaintenancePage extends HTMLElement {
         { class: 'command' },
         `yacron2 pause${from} -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
       ),
-    );
+    ];
+    redraw(this.#preview, h('div', {}, ...content).textContent, () => content);
   }
+}
+
+/** @param {ReturnType<typeof pauses>[number]} held @param {number} now */
+function pauseItem(held, now) {
+  const { pause, match, job = '' } = held;
+  return h(
+    'li',
+    {},
+    mark('paused', true),
+    h(
+      'span',
+      {},
+      isolated(pausedWords(held), 'name'),
+      pause.until && ` until ${when(pause.until, now)}`,
+      h('div', { class: 'dim' }, noteAndAuthor(pause)),
+    ),
+    actionButton('Resume', () => void actions.resume(match === undefined ? { job } : { match }), { class: 'operates' }),
+  );
 }
 
 customElements.define('maintenance-page', MaintenancePage);

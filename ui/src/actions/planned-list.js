@@ -5,9 +5,9 @@ import * as api from '../api/client.js';
 import { withdraw } from './actions.js';
 import { noteAndAuthor } from './silences.js';
 import { mark, silenceMark } from '../health/status-icons.js';
-import { button, h, isolated, redraw } from '../lib/dom.js';
+import { actionButton, h, isolated, redraw, warning } from '../lib/dom.js';
 import { when } from '../lib/format.js';
-import { CostlyQuery } from '../state/costly-query.js';
+import { Resource } from '../state/resource.js';
 import { store } from '../state/store.js';
 
 /** Names what a period covers. @param {PlannedPeriod} period */
@@ -18,18 +18,27 @@ function subject({ job, match, node }) {
 
 export class PlannedList {
   element = h('div', { class: 'planned', 'data-testid': 'planned' });
-  #periods = new CostlyQuery(api.planned, () => this.#draw());
+  #periods = new Resource({ ask: api.planned, changed: () => this.#draw(), isShown: () => this.#isShown() });
+
+  /** The periods that have not begun. */
+  get ahead() {
+    return this.#periods.answer?.filter(({ begun }) => !begun) ?? [];
+  }
 
   /** Loads the periods again. No event reports their changes. */
   update() {
     this.#periods.update('all');
   }
 
+  /** @returns {boolean} */
+  #isShown() {
+    return this.element.checkVisibility();
+  }
+
   #draw() {
-    const { answer, error } = this.#periods;
-    const ahead = answer?.filter(({ begun }) => !begun) ?? [];
-    redraw(this.element, [ahead, error], () => [
-      error && h('p', { class: 'is-warning' }, `Could not load the planned periods: ${error}.`),
+    const [{ ahead }, notice] = [this, this.#periods.notice('the planned periods')];
+    redraw(this.element, [ahead, notice], () => [
+      warning(notice),
       ahead.length > 0 && h('h2', {}, 'Planned'),
       ahead.length > 0 && h('ul', { class: 'paused' }, ...ahead.map((period) => this.#item(period))),
     ]);
@@ -50,7 +59,7 @@ export class PlannedList {
         ` will be ${kind === 'pause' ? 'paused' : 'silenced'} ${times}`,
         h('div', { class: 'dim' }, noteAndAuthor(period)),
       ),
-      button('Withdraw', () => void withdraw(period).then(() => this.update()), { class: 'operates' }),
+      actionButton('Withdraw', () => void withdraw(period), { class: 'operates' }),
     );
   }
 }

@@ -8,6 +8,7 @@ import { actionButton, h, isolated, redraw, setText } from '../lib/dom.js';
 import { count, when } from '../lib/format.js';
 import { split } from '../api/qualified-names.js';
 import { matches } from '../lib/name-patterns.js';
+import { period } from '../lib/periods.js';
 import { store } from '../state/store.js';
 import { foldedJobs } from '../health/summary.js';
 
@@ -73,13 +74,40 @@ export function askSilence(name, node = store.entries.get(name)?.job.host ?? '')
   );
   const note = h('input', { name: 'note', maxlength: 500, autocomplete: 'off' });
   const preview = h('p', { class: 'dim', 'aria-live': 'polite' });
-  const update = () => setText(preview, coverage(pattern.value.trim(), host.value));
+  const starts = h(
+    'select',
+    { name: 'start' },
+    h('option', { value: '' }, 'Now'),
+    h('option', { value: 'later' }, 'Later …'),
+  );
+  const from = h('input', { type: 'datetime-local', name: 'from', 'aria-label': 'Start of the silence' });
+  const update = () => {
+    const match = pattern.value.trim();
+    const isSame = (/** @type {Silence} */ other) => (other.match ?? '') === match && (other.node ?? '') === host.value;
+    const replaced = !starts.value && store.silences.find(isSame);
+    const replacement = replaced ? ` This replaces the silence until ${when(replaced.until, store.now())}.` : '';
+    setText(preview, coverage(match, host.value) + replacement);
+    [from.hidden, from.required] = [!starts.value, Boolean(starts.value)];
+  };
+
+  const send = () => {
+    const request = { match: pattern.value.trim(), node: host.value, note: note.value.trim() };
+    const seconds = Number(length.value);
+    if (!starts.value) {
+      return actions.silence({ ...request, seconds });
+    }
+    const { from: start, to: until } = period(Date.parse(from.value), Date.parse(from.value) + 1000 * seconds);
+    return actions.plan({ kind: 'silence', ...request, from: start, until });
+  };
+  let isSending = false;
 
   const submit = () => {
-    const match = pattern.value.trim();
-    if (match || host.value) {
-      const request = { match, node: host.value, seconds: Number(length.value), note: note.value.trim() };
-      void actions.silence(request).then((done) => done && dialog.close());
+    if (!isSending && (pattern.value.trim() || host.value)) {
+      isSending = true;
+      void send().then((done) => {
+        isSending = false;
+        return done && dialog.close();
+      });
     }
     return false; // The form keeps its values if the agent refuses the silence.
   };
@@ -91,6 +119,8 @@ export function askSilence(name, node = store.entries.get(name)?.job.host ?? '')
       h('label', {}, 'Job or pattern', pattern),
       h('label', {}, 'Host', host),
       preview,
+      h('label', {}, 'Start', starts),
+      from,
       h('label', {}, 'Duration', length),
       h('label', {}, 'Reason', note),
     ],

@@ -133,7 +133,7 @@ class StartPage extends HTMLElement {
     }
     const job = (this.#job = store.entries.get(name)?.job);
     const lead = job
-      ? 'Starts one extra run. The schedule does not change.'
+      ? "Starts one extra run with today's date. The schedule does not change."
       : store.loaded && !store.omits(name)
         ? 'There is no such job.'
         : 'Loading …';
@@ -223,7 +223,9 @@ class StartPage extends HTMLElement {
   async #submit(event) {
     event.preventDefault();
     const [job, visit] = [this.#job, this.#visit];
+    this.#send.disabled = true;
     if (!job || !(await confirmStart(job, this.#node || store.node))) {
+      this.#send.disabled = false;
       return;
     }
     const nodes =
@@ -232,7 +234,6 @@ class StartPage extends HTMLElement {
             .filter((node) => !node.disabled)
             .map((node) => node.value)
         : [this.#node];
-    this.#send.disabled = true;
     const results = await Promise.allSettled(
       nodes.map((node) => api.start(job.name, node, Object.fromEntries(this.#changed()))),
     );

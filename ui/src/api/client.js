@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './qualified-names.js';
 
 const tokenKey = 'yacron2.token';
@@ -16,11 +16,13 @@ export class APIError extends Error {
    * @param {number} status 0 if there was no answer
    * @param {string} message
    * @param {Problem[]} [problems] details of the message
+   * @param {string} [code] as in ErrorBody
    */
-  constructor(status, message, problems = []) {
+  constructor(status, message, problems = [], code = '') {
     super(message);
     this.status = status;
     this.problems = problems;
+    this.code = code;
   }
 }
 
@@ -133,11 +135,7 @@ async function request(path, init, expected) {
     throw new SignInError();
   }
   if (!response.ok && response.status !== expected) {
-    const error = await responseError(response);
-    // If the token has changed since the request was sent, the new one may be valid.
-    throw error.status === 401 && token() !== sent
-      ? new DOMException('asked with a token that was replaced', 'AbortError')
-      : error;
+    throw await responseError(response);
   }
   return response;
 }
@@ -163,14 +161,14 @@ async function readBody(body) {
 async function responseError(response) {
   const text = await response.text().catch(() => '');
   let message = text.replace(/^\d{3}: /, '');
-  let problems;
+  let problems, code;
   try {
     const body = JSON.parse(text);
     if (body.code === 'local_only') {
       return new LocalOnlyError(body.error);
     }
     message = body.error ?? body.reason ?? message;
-    problems = body.problems;
+    ({ problems, code } = body);
   } catch {
     // Not JSON, probably from a proxy: use the text.
   }
@@ -178,6 +176,7 @@ async function responseError(response) {
     response.status,
     message.slice(0, 500) || response.statusText || `status ${response.status}`,
     problems,
+    code,
   );
 }
 
@@ -251,9 +250,11 @@ export const definition = (name) => get(jobPath(name, 'definition'));
 export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
-/** @param {string} text @param {AbortSignal} signal @returns {Promise<FoundLine[]>} */
-export const search = (text, signal) =>
-  get(`output?text=${encodeURIComponent(text)}`, signal).then((lines) => lines.map(withJobOnNode));
+/** @param {string} text @param {AbortSignal} signal @returns {Promise<SearchResult>} */
+export async function search(text, signal) {
+  const result = await get(`output?text=${encodeURIComponent(text)}&coverage=true`, signal);
+  return { ...result, found: result.found.map(withJobOnNode) };
+}
 /** @returns {Promise<Calendar>} */
 export const calendar = () => get('calendar.ics');
 /** @param {string} query @returns {Promise<SchedulePreview>} */
@@ -320,6 +321,9 @@ export const start = (name, node, parameters) =>
 export const cancel = (name) => post(jobPath(name, 'cancel'));
 /** @param {string} name */
 export const cancelRetries = (name) => post(jobPath(name, 'retries/cancel'));
+/** @param {string} name @param {{run_id: string, node: string}} run */
+export const cancelRun = (name, { run_id: id, node }) =>
+  postAction(jobPath(name, `runs/${encodeURIComponent(id)}/cancel`, onNode(node)));
 /** @param {string} name @param {string} node */
 export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNode(node)));
 
@@ -333,10 +337,12 @@ export const startChain = (name, parameters) => postAction(jobPath(name, 'chain/
  * @param {string} name
  * @param {string} firing
  * @param {Record<string, string>} parameters
- * @param {{again?: boolean, node?: string, others?: string[]}} options others: more jobs of the round to repeat
+ * @param {{again?: boolean, node?: string, others?: string[], fingerprint?: string}} options
+ *   others: more jobs of the round to repeat; fingerprint: of the step that the user has seen
  */
-export function startFiring(name, firing, parameters, { again = false, node = '', others = [] }) {
+export function startFiring(name, firing, parameters, { again = false, node = '', others = [], fingerprint = '' }) {
   const query = [onNode(node), `again=${again}`, ...others.map((other) => `with=${encodeURIComponent(other)}`)];
+  query.push(fingerprint && `if_unchanged=${fingerprint}`);
   const resource = `firings/${encodeURIComponent(firing)}/start`;
   return postAction(jobPath(name, resource, query.filter(Boolean).join('&')), { parameters });
 }
@@ -486,10 +492,7 @@ export function events({ signal, after, open, take }) {
   });
 }
 
-/** The run ID within the ID of an output line. @param {string} id */
-export const runOf = (id) => id.replace(/[-+]\d+$/, '');
-
-/** How many lines that run had printed by then, 0 if it is not known. @param {string} id */
+/** How many lines a run had printed up to the line with an ID, 0 if it is not known. @param {string} id */
 export const linesAt = (id) => Number(/-(\d+)$/.exec(id)?.[1] ?? 0);
 
 /**

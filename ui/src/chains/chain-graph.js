@@ -1,13 +1,15 @@
 // Draws the steps of a chain with a line for each dependency. The layers run from left to right if they fit, and
-// otherwise from top to bottom.
+// otherwise from top to bottom. If a layer does not fit either, the steps form a list that names their dependencies.
 
 /** @import {Step} from '../api/types.js' */
 /** @import {Box} from './graph-layout.js' */
-import { h, setAttribute, svg } from '../lib/dom.js';
+import { h, svg } from '../lib/dom.js';
 import { layOut } from './graph-layout.js';
 
 // In rem: the width that a layer needs, with the gap to the next one.
 const layerWidth = 14.5;
+// In rem: the widths that a box and a passage need within a layer, with their gaps.
+const [boxWidth, passageWidth] = [10.4, 1.6];
 // In pixels.
 const arrowSize = 5;
 
@@ -54,7 +56,11 @@ export class ChainGraph extends HTMLElement {
   #draw() {
     const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
     const across = this.clientWidth >= this.#layers.length * layerWidth * rem;
+    const widths = this.#layers.map((layer) =>
+      layer.reduce((sum, { steps }) => sum + (steps.length > 0 ? boxWidth : passageWidth), 0),
+    );
     this.classList.toggle('across', across);
+    this.classList.toggle('stacked', !across && Math.max(...widths) * rem > this.clientWidth);
     const origin = this.#lines.getBoundingClientRect();
     /** Where a box begins and ends along the direction of the chain, and its middle in the other direction. */
     const extents = new Map(
@@ -82,8 +88,6 @@ export class ChainGraph extends HTMLElement {
         }),
     );
     this.#lines.replaceChildren(...paths);
-    // Keyboard users can scroll a graph that is too wide.
-    setAttribute(this, 'tabindex', this.scrollWidth > this.clientWidth && 0);
   }
 }
 

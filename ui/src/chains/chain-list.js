@@ -2,7 +2,7 @@
 
 import { chainAddress } from '../routing/fragments.js';
 import { chainSentence, isStuck, summarise } from './chain-summary.js';
-import { decisionButtons } from './decision-buttons.js';
+import { decisionButtons } from '../actions/perform.js';
 import { h, isolated, redraw } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { mark } from '../health/status-icons.js';
@@ -57,7 +57,7 @@ class ChainList extends HTMLElement {
               h('a', { href: chainAddress(name) }, isolated(label)),
               h('span', { class: 'dim' }, count(size, 'step')),
               isolated(text),
-              ...(approval ? decisionButtons(approval.step, approval.round, 'small') : []),
+              ...(approval ? decisionButtons(approval.step, approval.round) : []),
             ),
           ),
       ),

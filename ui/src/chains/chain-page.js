@@ -5,83 +5,57 @@ import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
 import * as api from '../api/client.js';
 import { isPolling, needsApproval, pollingWords, roundWords, stepLook, stepState, stopped } from './chains.js';
-import { askRetry, runChain } from './round-dialogs.js';
 import { ChainGraph } from './chain-graph.js';
-import { decisionButtons } from './decision-buttons.js';
-import { actionButton, button, h, isolated, labelledTable, redraw } from '../lib/dom.js';
-import { duration, errorText, when } from '../lib/format.js';
+import { newRound, offersOfStep } from '../actions/offers.js';
+import { decisionButtons, offerButton, perform } from '../actions/perform.js';
+import { actionButton, h, isolated, labelledTable, redraw, warning } from '../lib/dom.js';
+import { count, duration, when } from '../lib/format.js';
 import { unusual, usual } from '../health/job-health.js';
 import { explanation } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
 import { otherNotes, stepValues, valueLines } from '../runs/values.js';
+import { Resource } from '../state/resource.js';
 import { store } from '../state/store.js';
 
 // Each earlier round costs a request.
 const earlierRounds = 5;
 
+/** Loads the round that an address selects, and then earlier ones. @param {string} address */
+async function loadRounds(address) {
+  const [, name = '', round = ''] = segments(address);
+  const chain = await api.chain(name, round);
+  const before = chain.rounds.filter((at) => Date.parse(at) < Date.parse(chain.firing ?? '')).slice(0, earlierRounds);
+  return [chain, ...(await Promise.all(before.map((at) => api.chain(name, at))))];
+}
+
 class ChainPage extends HTMLElement {
-  /** The address to which the content belongs. */
-  #address = '';
-  /** The selected round, then earlier ones. @type {Chain[]} */
-  #rounds = [];
-  #error = '';
-  #outdated = false;
-  #loading = false;
+  #rounds = new Resource({ ask: loadRounds, changed: () => this.#draw(), isShown: () => !this.hidden });
 
   connectedCallback() {
     store.on('jobs', (changed) => {
-      this.#outdated ||= !changed || this.#rounds[0]?.steps.some((step) => changed.has(step.name));
+      if (!changed || this.#rounds.answer?.[0].steps.some((step) => changed.has(step.name))) {
+        this.#rounds.invalidate();
+      }
     });
     // A step can change its state without an event, for example when its node stops responding.
-    store.on('cluster', () => {
-      this.#outdated = true;
+    store.on('cluster', () => this.#rounds.invalidate());
+    store.on('tick', () => this.hidden || this.#draw());
+    document.addEventListener('route', () => {
+      this.#rounds.update(segments()[0] === 'chain' ? location.hash : '');
+      this.#draw();
     });
-    store.on('tick', () => void this.#update());
-    document.addEventListener('route', () => void this.#update());
-  }
-
-  async #update() {
-    const [view, name = '', round = ''] = segments();
-    if (view !== 'chain') {
-      return;
-    }
-    const address = location.hash;
-    if (this.#address !== address) {
-      [this.#address, this.#rounds, this.#error, this.#outdated] = [address, [], '', true];
-    }
-    this.#draw();
-    if (!this.#outdated || this.#loading) {
-      return;
-    }
-    [this.#outdated, this.#loading] = [false, true];
-    try {
-      const chain = await api.chain(name, round);
-      const before = chain.rounds
-        .filter((at) => Date.parse(at) < Date.parse(chain.firing ?? ''))
-        .slice(0, earlierRounds);
-      const earlier = await Promise.all(before.map((at) => api.chain(name, at)));
-      if (this.#address === address) {
-        [this.#rounds, this.#error] = [[chain, ...earlier], ''];
-      }
-    } catch (error) {
-      this.#error =
-        error instanceof api.APIError && error.status === 404
-          ? 'There is no such chain.'
-          : `Could not load the chain: ${errorText(error)}.`;
-    }
-    this.#loading = false;
-    this.#draw();
   }
 
   #draw() {
-    const [chain, ...earlier] = this.#rounds;
+    const [chain, ...earlier] = this.#rounds.answer ?? [];
+    const notice = this.#rounds.status === 404 ? 'There is no such chain.' : this.#rounds.notice('the chain');
     const now = store.now();
     const jobs = chain?.steps
       .map(({ name }) => store.entries.get(name)?.job)
       .map((job) => [job?.running_on, job?.last_error, job?.last_run]);
-    redraw(this, [this.#rounds, this.#error, jobs, new Date(now).getDate()], () => {
+    redraw(this, [this.#rounds.answer, notice, jobs], () => {
       if (!chain) {
-        return [h('h1', {}, this.#error || 'Loading …')];
+        return [h('h1', {}, notice || 'Loading …')];
       }
       const [headline, lead] = roundWords(chain, now);
       return [
@@ -93,13 +67,14 @@ class ChainPage extends HTMLElement {
           isolated(chain.dag ?? chain.name),
         ),
         h('h1', {}, isolated(headline)),
-        h('p', { class: 'lead' }, isolated(this.#error || lead)),
+        h('p', { class: 'lead' }, isolated(lead)),
+        warning(notice),
         ...otherApprovals(chain, now),
         h(
           'div',
           { class: 'acts' },
           // This button comes first, so that it never takes the place of one that disappears.
-          actionButton('Run the chain', () => void runChain(chain), {
+          actionButton('Run the chain', () => perform(newRound(chain.name)), {
             id: 'run-chain',
             class: 'operates',
           }),
@@ -121,30 +96,24 @@ class ChainPage extends HTMLElement {
 }
 
 /** The buttons that let a round continue. In a long chain, those of the step are far down the page. @param {Chain} chain */
-function mainButtons(chain) {
-  const failed = chain.steps.find((step) => stopped(step) && !step.approval);
-  if (failed) {
-    return [
-      button(`Retry from ${failed.name}`, () => askRetry(chain, [failed.name]), {
-        id: 'retry-round',
-        class: 'primary operates',
-      }),
-    ];
-  }
-  const undecided = chain.steps.find(needsApproval);
-  return undecided ? decisionButtons(undecided.name, chain.firing ?? '') : [];
+function mainButtons({ steps, firing = '' }) {
+  const step = steps.find((one) => stopped(one) && !one.approval) ?? steps.find(needsApproval) ?? steps.find(stopped);
+  return (step ? offersOfStep(step, firing) : []).map((offer) =>
+    offerButton(offer.kind === 'retry' ? { ...offer, label: `Retry from ${offer.job}` } : offer),
+  );
 }
 
 /** The approvals that other rounds wait for. @param {Chain} chain @param {number} now */
 function otherApprovals({ name, firing, steps }, now) {
   return steps.flatMap((step) => {
-    const round = step.awaiting?.find((at) => at !== firing);
+    const [round, ...newer] = step.awaiting?.filter((at) => at !== firing) ?? [];
     if (!round) {
       return [];
     }
     const link = h('a', { href: chainAddress(name, round) }, `round of ${when(round, now, true)}`);
-    const text = h('span', {}, 'The ', link, ' needs approval at ', isolated(step.name), '.');
-    return h('p', { class: 'remark acts' }, text, ...decisionButtons(step.name, round, 'small'));
+    const more = newer.length > 0 && ` ${count(newer.length, 'more round is', 'more rounds are')} waiting.`;
+    const text = h('span', {}, 'The ', link, ' needs approval at ', isolated(step.name), '.', more);
+    return h('p', { class: 'remark acts' }, text, ...decisionButtons(step.name, round));
   });
 }
 
@@ -174,7 +143,7 @@ function stepBox(chain, step, now) {
   const detail =
     needsApproval(step) || state === 'running' ? '' : plain(failure || reason || otherNotes(run ?? {}).join('; '));
   const values = valuesOf(step);
-  const mayRetry = !step.approval && (stopped(step) || state === 'succeeded');
+  const isUrgent = stopped(step) || needsApproval(step);
   return h(
     'div',
     {
@@ -184,12 +153,12 @@ function stepBox(chain, step, now) {
       'data-state': state,
     },
     h('a', { href: jobAddress(name, shown ? `run/${shown.run_id}` : '') }, mark(stepLook(step), true), isolated(name)),
-    after?.length ? h('p', { class: 'visually-hidden' }, 'after ', isolated(after.join(', '))) : null,
+    after?.length ? h('p', { class: 'after visually-hidden' }, 'after ', isolated(after.join(', '))) : null,
     h(
       'p',
       {},
       stepState(step),
-      !running && !isPolling(step) && run?.duration ? ` in ${duration(run.duration)}` : '',
+      !running && !step.approval && !isPolling(step) && run?.duration ? ` in ${duration(run.duration)}` : '',
       (shown?.attempt ?? 1) > 1 && `, attempt ${shown?.attempt}`,
     ),
     shown?.started_at && h('p', {}, when(shown.started_at, now), ' on ', isolated(shown.node ?? '')),
@@ -203,12 +172,7 @@ function stepBox(chain, step, now) {
     h(
       'div',
       { class: 'acts' },
-      ...(needsApproval(step) ? decisionButtons(name, chain.firing ?? '') : []),
-      mayRetry &&
-        button(stopped(step) ? 'Retry from here' : 'Repeat', () => askRetry(chain, [name]), {
-          class: `operates ${stopped(step) ? 'primary' : 'plain small'}`,
-          'aria-label': `${stopped(step) ? 'Retry' : 'Repeat'} from here: ${name}`,
-        }),
+      ...offersOfStep(step, chain.firing ?? '').map((offer) => offerButton(offer, isUrgent ? '' : 'plain small')),
     ),
   );
 }

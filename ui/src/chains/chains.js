@@ -2,6 +2,7 @@
 
 /** @import {Health} from '../health/job-health.js' */
 /** @import {Chain, Job, Step} from '../api/types.js' */
+import { isRejection } from '../health/job-health.js';
 import { duration, listed, when } from '../lib/format.js';
 
 /** @type {Record<string, Health>} */
@@ -33,8 +34,15 @@ export const stepLook = (step) =>
   needsApproval(step) ? 'approval' : isPolling(step) ? 'waiting' : (looks[step.state ?? ''] ?? 'pending');
 
 /** @param {Step} step */
-export const stepState = (step) =>
-  needsApproval(step) ? 'needs approval' : (step.state ?? (step.reason ? 'not known' : 'not run yet'));
+export function stepState(step) {
+  if (needsApproval(step)) {
+    return 'needs approval';
+  }
+  return wasRejected(step) ? 'rejected' : (step.state ?? (step.reason ? 'not known' : 'not run yet'));
+}
+
+/** @param {Step} step */
+const wasRejected = (step) => step.approval === true && isRejection(step.run);
 
 /**
  * Groups jobs into chains.
@@ -85,6 +93,31 @@ export function downstream(steps, name) {
 }
 
 /**
+ * What a retry does to the later steps of a round.
+ * @param {Step[]} steps in execution order
+ * @param {string[]} from the steps at which the retry begins
+ * @returns {{following: string[], blocked: string[], obstacles: string[]}} obstacles: the steps outside of the retry
+ *   that keep the blocked ones from running
+ */
+export function afterRetry(steps, from) {
+  const repeated = new Set(from);
+  const unsuccessful = new Set(steps.filter((s) => stopped(s) || s.state === 'blocked').map(({ name }) => name));
+  /** @type {[string[], string[], Set<string>]} */
+  const [following, blocked, obstacles] = [[], [], new Set()];
+  for (const { name, after = [], all_done: runsAnyway } of steps) {
+    if (repeated.has(name) || !after.some((before) => repeated.has(before))) {
+      continue;
+    }
+    const outside = runsAnyway ? [] : after.filter((before) => unsuccessful.has(before) && !repeated.has(before));
+    const isBlocked = outside.length > 0 || (!runsAnyway && after.some((before) => blocked.includes(before)));
+    outside.forEach((before) => obstacles.add(before));
+    (isBlocked ? blocked : following).push(name);
+    repeated.add(name);
+  }
+  return { following, blocked, obstacles: [...obstacles] };
+}
+
+/**
  * @param {Chain} chain
  * @param {number} now
  * @returns {[string, string]} a headline and a sentence
@@ -117,7 +150,7 @@ export function roundWords({ name: first, dag, firing, steps }, now) {
   }
   const what =
     step.state === 'failed' && step.run
-      ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}`
+      ? `${wasRejected(step) ? 'was rejected' : 'failed'} at ${when(step.run.finished_at, now)} on ${step.run.node}`
       : `is ${isPolling(step) ? pollingWords(step, now) : stepState(step)}`;
   return [`${name} ${stopped(step) ? 'stopped' : 'is'} at ${place}`, `${step.name} ${what}.${rest}`];
 }

@@ -9,14 +9,10 @@ import { store } from '../state/store.js';
 export const chained = ({ name, after }) =>
   after !== undefined || store.list().some(({ job }) => job.after?.includes(name));
 
-/**
- * The round that has stopped at a job, or null.
- * @param {Job} job
- * @param {string} [firing] Identifies the round. The default is the firing of the job's newest run. An empty string
- *   selects the chain's newest round.
- */
-export async function stoppedRound(job, firing = job.last_run?.firing ?? '') {
+/** The round of a job's newest run if it has stopped at that job, or else null. @param {Job} job */
+export async function stoppedRound(job) {
   // The alert bar reports connection errors.
-  const round = job.command && chained(job) ? await api.chain(job.name, firing).catch(() => null) : null;
+  const round =
+    job.command && chained(job) ? await api.chain(job.name, job.last_run?.firing ?? '').catch(() => null) : null;
   return round?.steps.some((step) => step.name === job.name && stopped(step)) ? round : null;
 }

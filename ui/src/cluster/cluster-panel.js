@@ -8,6 +8,7 @@ import * as format from '../lib/format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
+import { withoutCluster } from './no-cluster.js';
 import { hasBanner, heldUp, isMissing, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
 import { askSilence } from '../actions/silences.js';
 import { jobsLink, WorkTable } from './work-table.js';
@@ -44,6 +45,7 @@ class ClusterPanel extends HTMLElement {
     this.#body.after(document.createElement('recent-events'));
     store.on('cluster', () => this.#draw());
     store.on('jobs', () => this.#draw());
+    store.on('link', () => this.#draw());
     store.on('tick', () => this.#tick());
     document.addEventListener('route', () => this.#tick());
     this.#draw();
@@ -77,24 +79,11 @@ class ClusterPanel extends HTMLElement {
     this.classList.toggle('old', store.trouble.cluster !== '');
     if (!cluster?.enabled) {
       this.#drawn = '';
-      setText(
-        this.#head,
-        !cluster ? 'Loading …' : cluster.error ? 'This node could not join the cluster' : 'This agent runs alone',
-      );
+      const [head, text] = cluster ? withoutCluster(cluster, store.node, store.notReady) : ['Loading …', ''];
+      setText(this.#head, head);
       replace(this.#summary);
       this.#agreement.hidden = true;
-      replace(
-        this.#body,
-        !cluster
-          ? null
-          : cluster.error
-            ? h('p', { class: 'is-failed', text: cluster.error })
-            : h(
-                'p',
-                { class: 'dim' },
-                isolated(`No cluster is configured, so ${store.node || 'this node'} runs all of its jobs itself.`),
-              ),
-      );
+      replace(this.#body, h('p', { class: cluster?.error ? 'is-failed' : 'dim' }, isolated(text)));
       return;
     }
     setText(this.#head, headline(cluster, missing.length));

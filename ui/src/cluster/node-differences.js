@@ -2,8 +2,9 @@
 
 /** @import {Differences} from '../api/types.js' */
 import * as api from '../api/client.js';
-import { h, isolated, replace } from '../lib/dom.js';
+import { h, isolated, redraw, warning } from '../lib/dom.js';
 import { count } from '../lib/format.js';
+import { Resource } from '../state/resource.js';
 import { store } from '../state/store.js';
 
 const limit = 10;
@@ -31,49 +32,43 @@ export function sentences({ node, missing = [], extra = [], changed = [], error 
 }
 
 class NodeDifferences extends HTMLElement {
+  #differences = new Resource({
+    ask: api.differences,
+    changed: () => this.#draw(),
+    isShown: () => this.checkVisibility(),
+  });
   #known = '';
 
   connectedCallback() {
     this.dataset['testid'] = 'differences';
-    store.on('cluster', () => void this.#load());
-    void this.#load();
+    store.on('cluster', () => this.#update());
+    this.#update();
   }
 
   /** Fetches the differences whenever a job-set ID changes. */
-  async #load() {
+  #update() {
     const { cluster } = store;
     const sets = (cluster?.enabled && !cluster.confined ? cluster.peers : []).filter(
       (peer) =>
         peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && !['unreachable', 'agreed'].includes(peer.status),
     );
     const key = JSON.stringify([cluster?.job_set_id, sets.map((peer) => [peer.host, peer.job_set_id])]);
-    if (key === this.#known) {
-      return;
+    if (key !== this.#known) {
+      this.#known = key;
+      this.#differences.update(sets.length > 0 ? key : '');
+      this.#draw();
     }
-    this.#known = key;
-    /** @type {string[]} */
-    let list = [];
-    if (sets.length > 0) {
-      try {
-        list = (await api.differences()).flatMap(sentences);
-      } catch {
-        this.#known = ''; // the alert bar reports connection errors
-      }
-    }
-    if (key === this.#known) {
-      replace(
-        this,
-        ...(list.length === 0
-          ? []
-          : [
-              h('h2', {}, 'Differences between the nodes'),
-              h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
-              list.length > limit
-                ? h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`)
-                : null,
-            ]),
-      );
-    }
+  }
+
+  #draw() {
+    const list = this.#differences.answer?.flatMap(sentences) ?? [];
+    const notice = this.#differences.notice('the differences between the nodes');
+    redraw(this, [list, notice], () => [
+      list.length > 0 && h('h2', {}, 'Differences between the nodes'),
+      warning(notice),
+      list.length > 0 && h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
+      list.length > limit && h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`),
+    ]);
   }
 }
 

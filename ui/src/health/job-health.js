@@ -1,6 +1,6 @@
 // Chooses the icon of a job. Only the agent decides whether a job has a problem.
 
-/** @import {Condition, HistoryEntry, Job, JobHealth} from '../api/types.js' */
+/** @import {Condition, HistoryEntry, Job, JobHealth, Pause, Run} from '../api/types.js' */
 
 /** @typedef {'failed'|'missed'|'overdue'|'lost'|'blocked'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
 
@@ -142,6 +142,30 @@ export function featuredRun(job) {
 
 /** A pause of a job on any node. @param {Job} job */
 export const anyPause = (job) => job.paused ?? job.paused_on?.[0];
+
+/** All pauses of a job: those on all nodes, and then those of single nodes. @param {Job} [job] @returns {Pause[]} */
+export function pausesOf(job) {
+  const { paused, other_pauses: others = [], paused_on: onNodes } = job ?? {};
+  const isListedByNode = onNodes && !paused?.everywhere;
+  return [...(paused && !isListedByNode ? [paused] : []), ...others, ...(onNodes ?? [])];
+}
+
+/** Whether a job waits for a decision instead of running a command. @param {Job} job */
+export const isApproval = (job) => job.command === '' && !job.remote;
+
+/** Whether the record of an approval is a user's rejection. @param {Partial<Run>|null} [run] */
+export const isRejection = (run) => run?.trigger === 'manual' && ['failure', 'cancelled'].includes(run.outcome ?? '');
+
+/**
+ * When the next attempt of a firing is due, if one is pending.
+ * @param {Job} job
+ * @param {Partial<Run>[]} records all records of the firing on the relevant hosts, the oldest first
+ * @param {boolean} perHost whether each host retries on its own, which only its records show
+ */
+export function nextAttempt(job, records, perHost) {
+  const last = records.at(-1);
+  return perHost || job.remote || job.retry?.firing === last?.firing ? last?.retry_at : undefined;
+}
 
 /** The pause that keeps a job from running, if any. @param {Job} job */
 export const pauseOf = (job) => condition(job, 'paused') && anyPause(job);

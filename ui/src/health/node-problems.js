@@ -75,3 +75,17 @@ export function troubledNodes(cluster, problems) {
 
 /** Whether a problem is that a node does not respond. @param {OpenProblem} problem */
 export const isMissing = ({ code }) => code === 'member-missing';
+
+/**
+ * The names of the hosts whose newest records cannot reach this node.
+ * @param {Cluster|null} cluster
+ * @param {OpenProblem[]} problems
+ */
+export function silentHosts(cluster, problems) {
+  const unreachable = unhealthyPeers(cluster).filter(({ status }) => status === 'unreachable');
+  const names = [
+    ...problems.filter(isMissing).flatMap(({ node }) => node ?? []),
+    ...unreachable.flatMap((peer) => peer.node_name ?? []),
+  ];
+  return [...new Set(names)].sort();
+}

@@ -9,6 +9,8 @@ import {
   droppedRetry,
   failing,
   healthOf,
+  isApproval,
+  isRejection,
   isSilenced,
   pauseOf,
   problemsOf,
@@ -36,6 +38,9 @@ function streak({ history }) {
 
 /** @param {Job} job @param {Run} last @param {number} now */
 function failure(job, last, now) {
+  if (isApproval(job) && isRejection(last)) {
+    return outcome(last, now, null, job);
+  }
   const on = job.failing_on ?? [];
   if (on.some((node) => node !== last.node || onSeveralHosts(job))) {
     return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
@@ -197,7 +202,7 @@ function problemOrState(job, now) {
 }
 
 /** Names the nodes that have their own pause of a job. @param {Job} job */
-export const pausedOn = (job) =>
+const pausedOn = (job) =>
   job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '';
 
 /** Points out a slow run, which is not a problem until the agent says so. @param {Job} job @param {number} now */
@@ -233,6 +238,22 @@ function blockedSentence(job, now) {
     .join(' ');
 }
 
+/** @param {string[]} rounds those that wait, the oldest first @param {number} now */
+function approvalSentence([oldest, ...newer], now) {
+  return newer.length > 0
+    ? `Needs approval for ${newer.length + 1} rounds, the oldest of ${when(oldest, now)}.`
+    : `Needs approval for the round of ${when(oldest, now)}.`;
+}
+
+/** What a polling job waits for, or ''. Only a command of one line says that by itself. @param {Job} job */
+export function awaitedThing(job) {
+  const command = job.command.trim();
+  if (!condition(job, 'waiting') || !command) {
+    return '';
+  }
+  return command.includes('\n') ? 'Waits until its script succeeds.' : `Waits until this succeeds: ${command}`;
+}
+
 /** @param {Job} job @param {number} now */
 function state(job, now) {
   const last = job.last_run;
@@ -241,7 +262,7 @@ function state(job, now) {
       failure(job, last, now),
       follows(job, last, now),
       job.overdue && 'Overdue.',
-      job.awaiting && 'Needs approval.',
+      job.awaiting && approvalSentence(job.awaiting, now),
     ]
       .filter(Boolean)
       .join(' ');
@@ -269,7 +290,7 @@ function state(job, now) {
     case 'blocked':
       return blockedSentence(job, now);
     case 'approval':
-      return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
+      return approvalSentence(job.awaiting ?? [], now);
     case 'over':
       return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
     case 'running':
@@ -281,7 +302,7 @@ function state(job, now) {
     case 'pending':
       return 'Has not run yet.';
     default:
-      return last ? outcome(last, now, usual(job.history)) : '';
+      return last ? outcome(last, now, usual(job.history), job) : '';
   }
 }
 
@@ -293,8 +314,12 @@ const verbs = { success: 'Done', failure: 'Failed', cancelled: 'Cancelled', lost
  * @param {Run} run
  * @param {number} now
  * @param {number|null} typical seconds
+ * @param {Job} [job]
  */
-export function outcome(run, now, typical) {
+export function outcome(run, now, typical, job) {
+  if (job && isApproval(job) && isRejection(run)) {
+    return `Rejected at ${when(run.finished_at, now)}.`;
+  }
   const odd = unusual(run.duration, typical) !== null ? `, usually ${duration(typical)}` : '';
   return `${verbs[run.outcome] ?? run.outcome} at ${when(run.finished_at, now)}${run.duration === null ? '' : ` in ${duration(run.duration)}`}${odd}.`;
 }
@@ -324,6 +349,9 @@ export function detail(job) {
     return problem.detail;
   }
   const last = job.last_run;
+  if (last && isApproval(job) && isRejection(last) && (failing(job) || !job.awaiting)) {
+    return last.fail_reason ?? '';
+  }
   if (last && failing(job)) {
     return last.outcome === 'failure'
       ? explanation(last, job)

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { judged } from './conditions.test-helper.js';
 
 process.env.TZ = 'Europe/Berlin';
-const { detail, sentence } = await import('./status-text.js');
+const { awaitedThing, detail, sentence } = await import('./status-text.js');
 const { when } = await import('../lib/format.js');
 
 // 08:41 in Berlin.
@@ -144,4 +144,27 @@ test('the deadline of lostAfter is in local time', () => {
   const text = 'the run that began at 2026-10-13 06:40:00Z; the run will be given up at 2026-10-13 06:43:15Z';
   const backup = withCondition({ kind: 'failing', code: 'interrupted', run_id: 'r', detail: text });
   assert.equal(sentence(backup, now), 'Its run will be given up at 08:43:15.');
+});
+
+test('a rejection is not called a failure, and keeps its reason', () => {
+  for (const outcome of ['failure', 'cancelled']) {
+    const last = run(outcome, '04:45', {
+      trigger: 'manual',
+      exit_code: null,
+      fail_reason: 'rejected by ops: too late',
+    });
+    const review = job(last, { command: '' });
+    assert.deepEqual([sentence(review, now), detail(review)], ['Rejected at 06:45.', 'rejected by ops: too late']);
+  }
+});
+
+test('waiting rounds are counted', () => {
+  const review = job(null, { awaiting: [at('04:00'), at('05:00')] });
+  assert.equal(sentence(review, now), 'Needs approval for 2 rounds, the oldest of 06:00.');
+});
+
+test('a polling job does not wait for its description or for the first line of its script', () => {
+  const polling = { description: 'Imports orders', health: { conditions: [{ kind: 'waiting' }] } };
+  assert.equal(awaitedThing({ ...polling, command: 'test -e orders' }), 'Waits until this succeeds: test -e orders');
+  assert.equal(awaitedThing({ ...polling, command: 'set -u\ntest -e orders\n' }), 'Waits until its script succeeds.');
 });

@@ -3,10 +3,9 @@
 
 /** @import {Entry} from '../state/store.js' */
 /** @import {Pause} from '../api/types.js' */
-import { count, time, when } from '../lib/format.js';
-import { anyPause, isBlocked, isSilenced, missingHost, problemsOf } from './job-health.js';
+import { count, listed, time, when } from '../lib/format.js';
+import { isBlocked, isSilenced, missingHost, pausesOf, problemsOf } from './job-health.js';
 import { foldGroups } from './job-groups.js';
-import { pausedOn } from './status-text.js';
 import { roleOf } from '../cluster/members.js';
 import { stopsCluster, troubledNodes } from './node-problems.js';
 import { store } from '../state/store.js';
@@ -102,20 +101,12 @@ export function pauses() {
   /** @type {Map<string, {match?: string, job?: string, where?: string, pause: Pause, jobs: number}>} */
   const found = new Map();
   for (const { job } of store.entries.values()) {
-    const pause = anyPause(job);
-    if (pause) {
-      const key = pause.match === undefined ? `job ${job.name}` : `match ${pause.match}`;
-      const known = found.get(key);
-      if (known) {
-        known.jobs++;
-      } else {
-        found.set(
-          key,
-          pause.match === undefined
-            ? { job: job.name, where: pausedOn(job), pause, jobs: 1 }
-            : { match: pause.match, pause, jobs: 1 },
-        );
-      }
+    for (const pause of pausesOf(job)) {
+      const subject = pause.match === undefined ? { job: job.name } : { match: pause.match };
+      const key = JSON.stringify([subject, pause.everywhere && pause.since]);
+      const where = pause.node ? ` on ${listed((job.paused_on ?? []).map(({ node = '' }) => node))}` : '';
+      const known = found.get(key) ?? { ...subject, where, pause, jobs: 0 };
+      found.set(key, { ...known, jobs: known.jobs + 1 });
     }
   }
   return [...found.values()].sort(

@@ -17,6 +17,9 @@ import { groupSentence } from './job-groups.js';
 const smallest = 150;
 const largest = (/** @type {number} */ width) => Math.max(340, width / 4);
 const gap = 8;
+// On a screen that is narrower, the style sheet arranges the tiles in one column that scrolls.
+const narrowScreen = 760;
+const maxScrolled = 100;
 
 /** @type {HTMLDialogElement|null} */
 let shown = null;
@@ -71,7 +74,7 @@ export function openWallboard(closed) {
   const head = h('h2', { id: 'wall-title', tabindex: '-1', autofocus: true });
   const counts = h('span', { class: 'dim' });
   const clock = h('time', { class: 'mono' });
-  const tiles = h('div', { class: 'wall-tiles' });
+  const tiles = h('div', { class: 'wall-tiles', tabindex: '0', role: 'group', 'aria-label': 'Jobs' });
   const signal = h('p', { class: 'wall-signal', role: 'alert', hidden: true });
   const dialog = (shown = h(
     'dialog',
@@ -138,7 +141,8 @@ export function openWallboard(closed) {
       (a, b) => weight(a) - weight(b) || (a.nextAt ?? Infinity) - (b.nextAt ?? Infinity) || a.order - b.order,
     );
     // The last tile counts the jobs that do not fit.
-    const { across, tall, limit } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
+    const { across, tall, limit: fitting } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
+    const limit = innerWidth < narrowScreen ? maxScrolled : fitting;
     tiles.style.setProperty('--across', String(across));
     tiles.style.setProperty('--tall', `${tall}px`);
     const cut = ordered.length > limit;

@@ -16,7 +16,7 @@ import { anyPause, condition, healths, isBlocked, isSilenced, missingHost, probl
 import { byHost, orders, sorted } from './job-order.js';
 import { ChainRow, FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { roleOf } from '../cluster/members.js';
-import { openLoaded } from '../actions/actions.js';
+import { openMitigation } from '../actions/bulk-dialog.js';
 import { openTail } from '../output/multi-tail.js';
 import { stopsCluster } from '../health/node-problems.js';
 import { RowMoves } from './row-moves.js';
@@ -119,7 +119,7 @@ export class JobList extends HTMLElement {
     title: 'Follow the output of failing jobs',
     'data-testid': 'tail-button',
   });
-  #mitigate = button('Start or stop …', () => openLoaded((dialogs) => dialogs.openMitigation(this.#failing())), {
+  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
     class: 'operates',
     title: 'Start or cancel failing jobs one by one',
     'data-testid': 'mitigate-button',

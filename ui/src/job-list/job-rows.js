@@ -6,7 +6,7 @@
 /** @import {Folded} from '../health/job-groups.js' */
 /** @import {TroubledNode} from '../health/node-problems.js' */
 import { chainSentence, stepLooks } from '../chains/chain-summary.js';
-import { decisionButtons } from '../chains/decision-buttons.js';
+import { decisionButtons } from '../actions/perform.js';
 import { briefly } from '../schedule/brief.js';
 import { chainAddress, jobAddress } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
@@ -137,7 +137,7 @@ export class JobRow {
     drawTrend(this.#trend, job.history);
     drawSchedule(this.#schedule, job);
     const round = job.awaiting?.[0];
-    redraw(this.#decision, round ?? '', () => (round ? decisionButtons(job.name, round, 'small') : []));
+    redraw(this.#decision, round ?? '', () => (round ? decisionButtons(job.name, round) : []));
     this.tick(store.now());
   }
 

@@ -2,8 +2,8 @@
 
 import * as api from '../api/client.js';
 import { plain } from '../output/ansi.js';
-import { h, isolated, replace } from '../lib/dom.js';
-import { when } from '../lib/format.js';
+import { h, isolated, replace, warning } from '../lib/dom.js';
+import { errorText, when } from '../lib/format.js';
 import { store } from '../state/store.js';
 
 const shortest = 3;
@@ -12,7 +12,7 @@ const debounce = 400;
 const limit = 20;
 // The limits of GET /output.
 const scope =
-  'The search reads the last 10 runs of each job on each node, for up to two seconds. To search an older run, open it from the history of its job.';
+  'The search reads the last 10 finished runs of each job on each node, for up to two seconds. To search a different run, open it from the history of its job.';
 
 export class OutputSearch extends HTMLElement {
   #text = '';
@@ -36,12 +36,18 @@ export class OutputSearch extends HTMLElement {
   /** @param {string} text @param {AbortSignal} signal */
   async #ask(text, signal) {
     try {
-      const found = await api.search(text, signal);
+      const { found, omissions = [] } = await api.search(text, signal);
       if (!signal.aborted) {
         const now = store.now();
         replace(
           this,
-          h('h2', {}, found.length > 0 ? 'In the output' : 'Not found in the output of recent runs'),
+          h(
+            'h2',
+            {},
+            found.length > 0
+              ? 'In the output'
+              : `Not found in the output ${omissions.length > 0 ? 'that could be searched' : 'of recent runs'}`,
+          ),
           h(
             'ul',
             {},
@@ -62,11 +68,14 @@ export class OutputSearch extends HTMLElement {
               ),
           ),
           found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null,
+          ...omissions.slice(0, limit).map(warning),
           h('p', { class: 'dim' }, scope),
         );
       }
-    } catch {
-      // The alert bar reports connection errors.
+    } catch (error) {
+      if (!signal.aborted) {
+        replace(this, warning(`Could not search the output: ${errorText(error)}.`));
+      }
     }
   }
 }

@@ -4,8 +4,8 @@
 /** @import {Job} from '../api/types.js' */
 import { runAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
-import { CostlyQuery } from '../state/costly-query.js';
-import { button, h, isolated, redraw, tableHead } from '../lib/dom.js';
+import { Resource, costly } from '../state/resource.js';
+import { button, h, isolated, redraw, tableHead, warning } from '../lib/dom.js';
 import { count, duration, when } from '../lib/format.js';
 import { problemsOf } from '../health/job-health.js';
 import { hostStates } from './host-states.js';
@@ -37,7 +37,7 @@ export class HostTable {
 
   /** @param {() => void} changed called when the table has to be drawn again */
   constructor(changed) {
-    this.#totals = new CostlyQuery(ask, changed);
+    this.#totals = new Resource({ ask, changed, isShown: () => this.element.checkVisibility(), pace: costly });
     this.#changed = changed;
   }
 
@@ -51,19 +51,17 @@ export class HostTable {
    * @param {string} [current] the host whose run is shown
    */
   draw(job, current) {
-    const { answer, error } = this.#totals;
+    const [{ answer }, notice] = [this.#totals, this.#totals.notice('the hosts')];
     const problems = [...(answer?.problems ?? []), ...store.problems];
     const states = answer ? hostStates(job, answer.totals, problems, (host) => isRemoved(store.cluster, host)) : [];
     // Replacing an element while it is pressed would lose the click.
     if (this.element.matches(':active')) {
       return;
     }
-    redraw(this.element, [states, current, error, this.#expanded], () => {
-      if (error) {
-        return [h('p', { class: 'is-warning' }, `Could not load the hosts: ${error}.`)];
-      }
-      return states.length > 1 ? this.#content(job.name, states, current) : [];
-    });
+    redraw(this.element, [states, current, notice, this.#expanded], () => [
+      warning(notice),
+      ...(states.length > 1 ? this.#content(job.name, states, current) : []),
+    ]);
   }
 
   /**

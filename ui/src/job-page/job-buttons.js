@@ -1,37 +1,35 @@
 // The buttons and the menu on the page of a job. Stop has a place of its own, which no other button ever takes.
 
-/** @import {Advice} from './advice.js' */
+/** @import {Offers} from '../actions/offers.js' */
 /** @import {Entry} from '../state/store.js' */
 /** @import {Job} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
-import * as api from '../api/client.js';
 import { failedRun } from '../actions/earlier-values.js';
+import { perform } from '../actions/perform.js';
 import { askSilence } from '../actions/silences.js';
 import { actionButton, button, h, setText } from '../lib/dom.js';
-import { errorText } from '../lib/format.js';
 import { startAddress } from '../routing/fragments.js';
 import { store } from '../state/store.js';
 import { menu } from '../widgets/menu.js';
 import { ignoreClickAfterMove } from '../widgets/misclick-guard.js';
-import { toast } from '../widgets/toasts.js';
 
-/** @typedef {{job: string, run: string, shownNode: () => string|undefined, copyLink: () => void}} Page */
+/** @typedef {{job: string, run: string, copyLink: () => void}} Page */
 
 export class JobButtons {
   #page;
-  /** @type {Advice} */
-  #advice = { kind: 'run', label: '' };
+  /** @type {Offers|undefined} */
+  #offers;
   #look = '';
   #changedAt = -Infinity;
 
-  #main = actionButton('', () => this.#follow());
-  #reject = button('Reject', () => this.#decide('Reject'), { class: 'danger approves' });
+  #main = this.#buttonFor('main', '');
+  #reject = this.#buttonFor('reject', 'Reject', { class: 'danger approves' });
   #pause = actionButton('Pause', () => this.#pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
-  #stop = button('Stop', () => void actions.cancel(this.#page.job, this.#page.shownNode()), {
+  #stop = this.#buttonFor('stop', 'Stop', {
     class: 'danger apart operates',
     'data-testid': 'cancel-button',
   });
-  #extraRun = button('Run now', () => this.#run(), { class: 'operates', 'data-testid': 'extra-run-button' });
+  #extraRun = this.#buttonFor('extra', 'Run now', { class: 'operates', 'data-testid': 'extra-run-button' });
   #form = button('Run on …', () => this.#openForm(), { class: 'operates', 'data-testid': 'start-button' });
   #pauseItem = button('Pause', () => this.#pauseOrResume(), { class: 'operates' });
 
@@ -65,72 +63,43 @@ export class JobButtons {
     return store.entries.get(this.#page.job)?.job;
   }
 
-  /** @param {Entry} entry @param {Advice} advice */
-  draw({ job, paused }, advice) {
-    this.#advice = advice;
-    const canRun = job.enabled && Boolean(job.command || job.remote);
-    const isUndecided = job.awaiting !== undefined;
+  /** @param {keyof Offers} place @param {string} label @param {Record<string, string>} [props] */
+  #buttonFor(place, label, props) {
+    const act = () => {
+      const offer = this.#offers?.[place];
+      if (offer) {
+        perform(offer);
+      }
+    };
+    return actionButton(label, act, props);
+  }
 
-    setText(this.#main, advice.label);
-    this.#main.className = `primary ${advice.kind === 'decide' ? 'approves' : 'operates'}`;
-    this.#main.dataset['testid'] = `${advice.kind}-button`;
-    this.#main.disabled = advice.kind === 'run' && !canRun;
-    this.#reject.hidden = !isUndecided;
-    this.#pause.hidden = isUndecided;
-    this.#pauseItem.hidden = !isUndecided;
+  /** @param {Entry} entry @param {Offers} [offers] absent while the run in the address is unknown */
+  draw({ job, paused }, offers) {
+    this.#offers = offers;
+    const { main, reject, extra, stop } = offers ?? {};
+    const canRun = job.enabled && Boolean(job.command || job.remote);
+
+    setText(this.#main, main?.label ?? 'Run now');
+    this.#main.className = `primary ${main?.kind === 'decide' ? 'approves' : 'operates'}`;
+    this.#main.dataset['testid'] = `${main?.kind ?? 'no'}-button`;
+    this.#main.disabled = !main || (main.kind !== 'decide' && main.kind !== 'retry' && !canRun);
+    this.#reject.hidden = !reject;
+    this.#pause.hidden = reject !== undefined;
+    this.#pauseItem.hidden = !reject;
     for (const pause of [this.#pause, this.#pauseItem]) {
       setText(pause, paused ? 'Resume' : 'Pause');
       pause.disabled = !job.enabled && !paused;
     }
-    this.#extraRun.hidden = advice.kind === 'run' || !canRun;
-    setText(this.#extraRun, job.parameters ? 'Run …' : 'Run now');
+    this.#extraRun.hidden = !extra || !canRun;
+    setText(this.#extraRun, extra?.label ?? '');
     // With parameters, the other button already opens the form.
     this.#form.hidden = !canRun || job.parameters !== undefined || store.cluster?.backend !== 'gossip';
-    this.#stop.disabled = !job.running && !job.retry;
+    this.#stop.disabled = !stop;
 
-    const look = [job.name, advice.label, 'firing' in advice && advice.firing, paused].join();
+    const look = [job.name, main?.label, main && 'firing' in main && main.firing, paused].join();
     if (this.#look !== look) {
       [this.#look, this.#changedAt] = [look, performance.now()];
-    }
-  }
-
-  #follow() {
-    const [advice, job] = [this.#advice, this.#job];
-    if (!job) {
-      return;
-    }
-    const failed = (/** @type {unknown} */ error) => toast(`Could not load the chain: ${errorText(error)}`, 'bad');
-    switch (advice.kind) {
-      case 'decide':
-        this.#decide('Approve');
-        break;
-      case 'retry':
-        actions.openLoaded(
-          ({ askRetry }) =>
-            void api.chain(job.name, advice.firing).then((round) => askRetry(round, advice.from), failed),
-        );
-        break;
-      case 'round':
-        actions.openLoaded(({ runChain }) => void api.chain(job.name, '').then(runChain, failed));
-        break;
-      case 'rerun':
-        actions.openLoaded(({ askRerun }) => void askRerun(job, advice.problem, advice.rerun));
-        break;
-      default:
-        this.#run(advice.node);
-    }
-  }
-
-  /** @param {string} [node] */
-  #run(node) {
-    void actions.run(this.#page.job, { repeated: this.#page.run, node });
-  }
-
-  /** @param {'Approve'|'Reject'} verb */
-  #decide(verb) {
-    const [advice, { job }] = [this.#advice, this.#page];
-    if (advice.kind === 'decide') {
-      actions.openLoaded(({ askDecision }) => void askDecision(job, advice.firing, verb, advice.again));
     }
   }
 

@@ -2,13 +2,13 @@
 
 import { jobAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
-import { button, h, redraw, setAttribute } from '../lib/dom.js';
+import { button, h, redraw, setAttribute, warning } from '../lib/dom.js';
 import { Filters } from '../widgets/filters.js';
-import { errorText } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
 import { period } from '../lib/periods.js';
 import { pageNote, recordCells, recordFilters, recordHeads, recordsOf } from '../runs/record-table.js';
 import { runPlot } from '../runs/run-plot.js';
+import { Resource, costly } from '../state/resource.js';
 import { store } from '../state/store.js';
 
 const hour = 3_600_000;
@@ -24,13 +24,18 @@ class JobHistory extends HTMLElement {
   static observedAttributes = ['job'];
 
   #job = '';
-  #asked = 0;
   #filters = new Filters();
   #list = new PagedList(this.#filters, recordHeads, (query) => this.#page(query));
   #spans = Object.entries(spans).map(([span, [label]]) =>
     button(label, () => this.#filters.set({ span }), { class: 'show', value: span }),
   );
   #plot = h('div', { class: 'plot', 'data-testid': 'plot' });
+  #summary = new Resource({
+    ask: (query) => summarise(new URLSearchParams(query)),
+    changed: () => this.#drawPlot(),
+    isShown: () => this.checkVisibility(),
+    pace: costly,
+  });
 
   connectedCallback() {
     this.append(
@@ -49,40 +54,48 @@ class JobHistory extends HTMLElement {
     }
     this.#filters.show(jobAddress(job, 'history'), recordFilters());
     this.#list.show();
+
+    // The plot has its own period, and follows the other filters.
+    const query = new URLSearchParams({ ...Object.fromEntries(this.#filters.query), ...recordsOf(job) });
+    ['cursor', 'from', 'to'].forEach((name) => query.delete(name));
+    this.#spans.forEach((choice) => setAttribute(choice, 'aria-pressed', choice.value === spanOf(query)));
+    this.#summary.update(String(query));
   }
 
   /** @param {URLSearchParams} query */
   async #page(query) {
-    const span = query.get('span') ?? '';
     query.delete('span');
     Object.entries(recordsOf(this.#job)).forEach(([name, value]) => query.set(name, value));
-    void this.#drawPlot(new URLSearchParams(query), Object.hasOwn(spans, span) ? span : '24h');
     const page = await api.history(query);
     return { rows: page.runs.map(recordCells), next: page.next_cursor, note: pageNote(page, query) };
   }
 
-  /** The plot has its own period, and follows the other filters. @param {URLSearchParams} query @param {string} span */
-  async #drawPlot(query, span) {
-    const asked = ++this.#asked;
-    this.#spans.forEach((choice) => setAttribute(choice, 'aria-pressed', choice.value === span));
-    const [, n, width] = spans[span];
-    const now = store.now();
-    // Columns start at round times of the reader's day.
-    const midnight = new Date(now).setHours(0, 0, 0, 0);
-    const to = midnight + width * (Math.floor((now - midnight) / width) + 1);
-    ['cursor', 'limit'].forEach((name) => query.delete(name));
-    Object.entries({ ...period(to - n * width, to), buckets: String(n) }).forEach(([name, value]) =>
-      query.set(name, value),
-    );
-    const answer = await api.summary(query).catch(errorText);
-    if (asked === this.#asked) {
-      redraw(this.#plot, answer, () =>
-        typeof answer === 'string'
-          ? [h('p', { class: 'is-warning' }, `Could not load the plot: ${answer}.`)]
-          : runPlot(answer.buckets, width, now, (from, end) => this.#filters.set(period(from, end))),
-      );
-    }
+  #drawPlot() {
+    const [{ answer }, notice] = [this.#summary, this.#summary.notice('the plot')];
+    const select = (/** @type {number} */ from, /** @type {number} */ to) => this.#filters.set(period(from, to));
+    redraw(this.#plot, [answer, notice], () => [
+      ...(answer ? runPlot(answer.buckets, answer.width, store.now(), select) : []),
+      warning(notice),
+    ]);
   }
+}
+
+/** @param {URLSearchParams} query */
+function spanOf(query) {
+  const span = query.get('span') ?? '';
+  return Object.hasOwn(spans, span) ? span : '24h';
+}
+
+/** Asks for the columns of the plot. @param {URLSearchParams} query */
+async function summarise(query) {
+  const [, n, width] = spans[spanOf(query)];
+  const now = store.now();
+  // Columns start at round times of the reader's day.
+  const midnight = new Date(now).setHours(0, 0, 0, 0);
+  const to = midnight + width * (Math.floor((now - midnight) / width) + 1);
+  query.delete('span');
+  const columns = { ...Object.fromEntries(query), ...period(to - n * width, to), buckets: String(n) };
+  return { width, buckets: (await api.summary(new URLSearchParams(columns))).buckets };
 }
 
 customElements.define('job-history', JobHistory);

@@ -2,29 +2,47 @@
 // that works on every node.
 
 /** @import {Entry} from '../state/store.js' */
-/** @import {Chain, Job, Run, Runs} from '../api/types.js' */
+/** @import {Chain, Job, Pause, Run, Runs} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
 import { chainAddress, jobAddress, runAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { plain } from '../output/ansi.js';
-import { h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
+import { h, isolated, redraw, replace, setAttribute, setText, warning } from '../lib/dom.js';
 import * as format from '../lib/format.js';
-import { condition, featuredRun, healthOfOutcome, unusual, usual } from '../health/job-health.js';
-import { adviceFor, retryOf } from './advice.js';
+import {
+  activeRuns,
+  featuredRun,
+  healthOfOutcome,
+  nextAttempt,
+  pausesOf,
+  unusual,
+  usual,
+} from '../health/job-health.js';
+import { offersFor } from '../actions/offers.js';
 import { JobButtons } from './job-buttons.js';
 import { namesakes, namesakesSentence, namesakesTable } from './namesakes.js';
 import { roundValues } from '../chains/round-values.js';
 import { HostTable } from './host-table.js';
 import { nameOn, split } from '../api/qualified-names.js';
 import { conditionLines } from './job-conditions.js';
-import { cause, detail, explanation, outcome, scheduleText, sentence, starter } from '../health/status-text.js';
+import {
+  awaitedThing,
+  cause,
+  detail,
+  explanation,
+  outcome,
+  scheduleText,
+  sentence,
+  starter,
+} from '../health/status-text.js';
 import { linkTo } from '../routing/deep-links.js';
 import { mark } from '../health/status-icons.js';
 import { MonthPlot } from './month-plot.js';
 import { summarise } from '../chains/chain-summary.js';
 import { downstream } from '../chains/chains.js';
-import { chained, stoppedRound } from '../chains/stopped-round.js';
-import { drawSilencesOf } from '../actions/silences.js';
+import { chained } from '../chains/stopped-round.js';
+import { drawSilencesOf, noteAndAuthor } from '../actions/silences.js';
+import { Resource } from '../state/resource.js';
 import { store } from '../state/store.js';
 import { otherNotes, valueLines } from '../runs/values.js';
 import { splitURLs } from '../lib/find-urls.js';
@@ -50,16 +68,8 @@ export class JobPage extends HTMLElement {
   run = '';
   /** @type {Part} */
   section = 'output';
-  /** @type {Runs|null} */
-  #runs = null;
-  /** The run that the URL names, or the featured one; null if it is not stored. @type {Any|null|undefined} */
-  #named;
-  /** The round of the run in the address, if it has stopped at this job. @type {Chain|null} */
-  #round = null;
-  /** The round that waits for this job's approval. @type {Chain|null} */
-  #awaited = null;
-  #asked = 0;
-  #drawn = '';
+  #recent = new Resource({ ask: api.runs, changed: () => this.#draw(), isShown: () => !this.hidden });
+  #subject = new Resource({ ask: () => this.#loadSubject(), changed: () => this.#draw(), isShown: () => !this.hidden });
 
   #where = h('span', {}, isolated(''));
   #sign = h('span', { class: 'sign' });
@@ -71,6 +81,8 @@ export class JobPage extends HTMLElement {
   #namesakes = h('div', { class: 'namesakes', 'data-testid': 'namesakes' });
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
+  #pauses = h('ul', { class: 'paused', 'aria-label': 'Pauses', hidden: true, 'data-testid': 'job-pauses' });
+  #notices = h('div');
   #chain = h('a', { 'data-testid': 'chain-link' });
   #chainCrumb = h('span', {}, this.#chain, ' / ');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
@@ -119,6 +131,8 @@ export class JobPage extends HTMLElement {
       this.#lead,
       this.#error,
       this.#buttons.element,
+      this.#notices,
+      this.#pauses,
       this.#silences,
       this.#split,
       this.#namesakes,
@@ -148,14 +162,10 @@ export class JobPage extends HTMLElement {
    * @param {Part} section
    */
   show(job, run, section) {
-    if (this.job !== job) {
-      this.#runs = null;
-    }
-    if (this.job !== job || this.run !== run) {
-      [this.#round, this.#awaited, this.#named] = [null, null, undefined];
-    }
     [this.job, this.run, this.section] = [job, run, section];
     if (job === '') {
+      this.#recent.update('');
+      this.#subject.update('');
       this.#views.output.setAttribute('job', '');
       return;
     }
@@ -172,9 +182,21 @@ export class JobPage extends HTMLElement {
     void actions.copy(linkTo(id ? runAddress(this.job, id) : location.hash), 'the link');
   }
 
-  /** The node of the run that is shown, if any. */
-  shownNode() {
-    return this.#shown(store.entries.get(this.job)?.job)?.node;
+  /** The actions on the job, or on the run in the address. There are none while that run is being loaded. */
+  offers() {
+    const job = store.entries.get(this.job)?.job;
+    const selected = this.run ? this.#shown(job) : undefined;
+    const isUnknown = selected === null && this.#named !== null;
+    return job && !isUnknown ? offersFor(job, selected === null ? {} : selected, chained(job)) : undefined;
+  }
+
+  get #runs() {
+    return this.#recent.answer;
+  }
+
+  /** The run that the address names, or the featured one; null if it is not stored. */
+  get #named() {
+    return this.#subject.answer?.named;
   }
 
   /** Loads the current section. The runs of a removed job can still be read. */
@@ -214,57 +236,49 @@ export class JobPage extends HTMLElement {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
       view.setAttribute('job', this.job);
-      void this.#ask(there?.job);
     }
+    this.#recent.update(there ? this.job : '');
+    this.#subject.update(readable ? JSON.stringify([this.job, this.run]) : '');
     if (!readable || this.section !== 'output') {
       this.#views.output.setAttribute('job', '');
     }
     this.#draw();
   }
 
-  /** @param {Job} [job] */
-  async #ask(job) {
-    const asked = ++this.#asked;
-    const name = this.job;
-    const id = this.run || (job && featuredRun(job));
-    try {
-      const runs = job ? await api.runs(name) : null;
-      const known = [...(runs?.runs ?? []), ...(job?.running_on ?? [])];
-      const named = id ? await findRun(name, id, known) : undefined;
-      const round = job && this.run && named?.firing ? await stoppedRound(job, named.firing) : null;
-      const awaited = job?.awaiting ? await api.chain(name, job.awaiting[0]).catch(() => null) : null;
-      if (asked !== this.#asked || name !== this.job) {
-        return;
-      }
-      // The link in a report does not say that the job belongs to another host.
-      const onItsHost = nameOn(name, named?.node);
-      if (this.run && onItsHost !== name) {
-        location.replace(runAddress(onItsHost, id));
-        return;
-      }
-      this.#runs = runs;
-      this.#named = named;
-      this.#round = round;
-      this.#awaited = awaited;
-      this.#draw();
-    } catch {
-      // The alert bar reports connection errors.
+  /**
+   * Loads the run that is shown, and the round that waits for the decision which the page offers.
+   * @returns {Promise<{named: Any|null|undefined, awaited: Chain|null}>}
+   */
+  async #loadSubject() {
+    const { job: name, run: selected } = this;
+    const job = store.entries.get(name)?.job;
+    const id = selected || (job && featuredRun(job));
+    const named = id ? await findRun(name, id, this.#known(job)) : undefined;
+    // The link in a report does not say that the job belongs to another host.
+    const onItsHost = nameOn(name, named?.node);
+    if (selected && selected === this.run && onItsHost !== name) {
+      location.replace(runAddress(onItsHost, id));
     }
+    const round = job?.awaiting?.find((firing) => !selected || firing === named?.firing);
+    return { named, awaited: round ? await api.chain(name, round) : null };
+  }
+
+  /** @param {Job} [job] @returns {Any[]} */
+  #known(job) {
+    return [...(job?.last_run ? [job.last_run] : []), ...(this.#runs?.runs ?? []), ...(job?.running_on ?? [])];
   }
 
   /** The run that is shown. @param {Job} [job] @returns {Any|null} */
   #shown(job) {
     const id = this.run || (job && featuredRun(job));
-    const known = [job?.last_run, ...(this.#runs?.runs ?? []), ...(job?.running_on ?? []), this.#named];
-    return known.find((run) => run && run.run_id === id) ?? null;
+    return [...this.#known(job), this.#named].find((run) => run && run.run_id === id) ?? null;
   }
 
-  /** The page of a run repairs the round of that run. @param {Job} job */
-  #advice(job) {
-    const advice = adviceFor(job);
-    const stoppedAt = this.#round?.firing;
-    const isOtherRound = 'firing' in advice && advice.firing !== stoppedAt;
-    return stoppedAt && (advice.kind === 'run' || isOtherRound) ? retryOf(job, stoppedAt) : advice;
+  /** Lists the pauses, unless the only one is in the lead. @param {Entry} entry @param {number} now */
+  #drawPauses({ job, health }, now) {
+    const pauses = pausesOf(job);
+    this.#pauses.hidden = pauses.length <= (health === 'paused' && !this.run ? 1 : 0);
+    redraw(this.#pauses, pauses, () => pauses.map((pause) => pauseItem(pause, now)));
   }
 
   /**
@@ -304,48 +318,53 @@ export class JobPage extends HTMLElement {
     }
     const { job } = entry;
     const older = this.run !== '' && run?.outcome !== undefined;
-    const look = older ? healthOfOutcome(run.outcome ?? '') : entry.health;
+    const active = activeRuns(job).find((one) => one.run_id === this.run);
+    const look = older ? healthOfOutcome(run.outcome ?? '') : active ? 'running' : entry.health;
     if (this.#sign.dataset['look'] !== look) {
       this.#sign.dataset['look'] = look;
       replace(this.#sign, mark(look));
     }
     // After a restore, only the archive has the runs of a job.
     const archived = look === 'pending' && this.#runs?.runs.at(-1);
-    const state = archived ? outcome(archived, now, null) : sentence(job, now) + elsewhere(entry);
+    const state = archived
+      ? outcome(archived, now, null)
+      : active
+        ? `Running since ${format.when(active.started_at, now, true)}${store.nodes.length > 1 ? ` on ${active.node}` : ''}.`
+        : sentence(job, now) + elsewhere(entry);
     setText(
       /** @type {Element} */ (this.#lead.firstElementChild),
-      older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state,
+      older ? outcome(/** @type {Run} */ (run), now, usual(job.history), job) : notStored || state,
     );
-    const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job) || awaitedThing(job));
+    const message = plain(older ? explanation(run, job) : notStored || active ? '' : detail(job) || awaitedThing(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
+    this.#drawPauses(entry, now);
     drawSilencesOf(this.#silences, job);
     const conditions = job.health?.conditions ?? [];
     redraw(this.#commands, [conditions, run?.run_id], () => conditionLines(job.name, conditions, run?.run_id));
-    this.#buttons.draw(entry, this.#advice(job));
-    redraw(this.#values, [this.#awaited, job.awaiting], () => (job.awaiting ? approvalFacts(job, this.#awaited) : []));
+    this.#buttons.draw(entry, this.offers());
+    const awaited = job.awaiting && this.#subject.answer?.awaited;
+    redraw(this.#values, [awaited], () => (awaited ? approvalFacts(job, awaited) : []));
+    const notice = this.#recent.notice('the recent runs') || this.#subject.notice('the run');
+    redraw(this.#notices, notice, () => [warning(notice)]);
     redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
     const facts = [...runFacts(run, job), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
-    // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([
-      this.job,
-      this.run,
-      this.#runs?.runs.at(-1)?.run_id,
-      this.#runs?.runs.length,
-      run,
-      job.running_on,
-      store.everywhere(job),
-    ]);
-    if (this.#drawn !== key && !this.#list.matches(':active')) {
-      this.#drawn = key;
-      replace(this.#list, ...runList(entry, this.#runs, run));
-      const known = [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])];
+    // Replacing an element while it is pressed would lose the click.
+    if (!this.#list.matches(':active')) {
+      const { runs = [] } = this.#runs ?? {};
+      const data = [this.job, this.#runs && runs.length, runs.at(-1)?.run_id, run, job.running_on];
+      redraw(this.#list, data, () => runList(entry, this.#runs, run));
       // Each host of such a job makes its own attempts.
-      const related = store.everywhere(job) ? known.filter((other) => other.node === run?.node) : known;
-      replace(this.#attempts, ...attempts(this.job, related, run, now));
+      const perHost = store.everywhere(job);
+      const records = /** @type {Any[]} */ ([...runs, ...(job.running_on ?? [])]).filter(
+        (other) => run?.firing && other.firing === run.firing && (!perHost || other.node === run.node),
+      );
+      const due = nextAttempt(job, records, perHost);
+      const next = due && Date.parse(due) > now ? due : '';
+      redraw(this.#attempts, [data, records.length, next], () => attempts(this.job, records, run, next, now));
     }
   }
 }
@@ -355,14 +374,14 @@ export class JobPage extends HTMLElement {
  * @param {string} job
  * @param {string} id
  * @param {Any[]} known
- * @returns {Promise<Any|null|undefined>} null if it is not stored, undefined after another error
+ * @returns {Promise<Any|null|undefined>} null if it is not stored
  */
 async function findRun(job, id, known) {
   return (
     known.find((run) => run.run_id === id) ??
     api.record(job, id).then(
       (record) => record.run ?? record.running,
-      (error) => (error.status === 404 ? null : undefined),
+      (error) => (error.status === 404 ? null : Promise.reject(error)),
     )
   );
 }
@@ -373,18 +392,16 @@ function elsewhere({ job, nodes, failing }) {
   return runsInCluster && !failing ? ` It is running on ${format.listed(nodes)}.` : '';
 }
 
-/** What a polling job waits for, or ''. @param {Job} job */
-function awaitedThing(job) {
-  const [description, command] = [job.description, job.command].map((text) => text?.trim().split('\n')[0]);
-  if (!condition(job, 'waiting') || !(description || command)) {
-    return '';
-  }
-  return description ? `Waits for: ${description}` : `Waits until this succeeds: ${command}`;
+/** @param {Pause} pause @param {number} now */
+function pauseItem(pause, now) {
+  const { match, node, until } = pause;
+  const scope = match === undefined ? (node ? ` on ${node}` : '') : ` with ${match === '*' ? 'all jobs' : match}`;
+  const title = `Paused${scope}${until ? ` until ${format.when(until, now)}` : ''}`;
+  return h('li', {}, h('span', {}, isolated(title, 'name'), h('div', { class: 'dim' }, noteAndAuthor(pause))));
 }
 
-/** What an approval lets run, and with which values. @param {Job} job @param {Chain|null} round */
-function approvalFacts({ name }, round) {
-  const steps = round?.steps ?? [];
+/** What an approval lets run, and with which values. @param {Job} job @param {Chain} round */
+function approvalFacts({ name }, { steps }) {
   const following = downstream(steps, name).map((step) => step.name);
   return [
     following.length > 0 &&
@@ -436,6 +453,9 @@ function runFacts(run, job) {
     list.push(['Started by', starter(run, job), '']);
     if (run.node) {
       list.push(['Node', run.node, '']);
+    }
+    if (run.firing) {
+      list.push(['Firing', format.when(run.firing, store.now(), true), format.utc(run.firing)]);
     }
     if (run.started_at) {
       list.push(['Started', format.when(run.started_at, store.now(), true), format.utc(run.started_at)]);
@@ -522,7 +542,6 @@ function runList({ job }, answer, shown) {
   const { runs, stats } = answer;
   const typical = usual(runs);
   const slowest = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
-  const now = store.now();
   return [
     h(
       'h2',
@@ -558,44 +577,51 @@ function runList({ job }, answer, shown) {
     h(
       'ul',
       { tabindex: '0', 'aria-label': 'Runs' },
+      ...activeRuns(job)
+        .toReversed()
+        .map((run) => runItem(job, run, shown, 'running')),
       ...[...runs].reverse().map((run) => {
         const times = unusual(run.duration, typical);
-        return h(
-          'li',
-          {},
-          mark(healthOfOutcome(run.outcome)),
-          h(
-            'a',
-            {
-              href: runAddress(job.name, run.run_id),
-              'aria-current': run.run_id === shown?.run_id ? 'true' : undefined,
-              title: format.utc(run.finished_at),
-            },
-            format.when(run.started_at ?? run.finished_at, now),
-          ),
-          h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
-          h(
-            'span',
-            {},
-            format.duration(run.duration),
-            times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`),
-          ),
-        );
+        const remark = times !== null && h('strong', {}, ` ${times.toFixed(1)} × usual`);
+        return runItem(job, run, shown, format.duration(run.duration), remark);
       }),
     ),
   ];
 }
 
 /**
+ * @param {Job} job
+ * @param {Any} run
+ * @param {Any|null} shown
+ * @param {...import('../lib/dom.js').Child} length
+ */
+function runItem(job, run, shown, ...length) {
+  const at = run.started_at ?? run.finished_at ?? '';
+  const current = run.run_id === shown?.run_id ? 'true' : undefined;
+  return h(
+    'li',
+    {},
+    mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'),
+    h(
+      'a',
+      { href: runAddress(job.name, run.run_id), 'aria-current': current, title: format.utc(at) },
+      format.when(at, store.now()),
+    ),
+    h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
+    h('span', {}, ...length),
+  );
+}
+
+/**
  * The attempts of one firing; nothing if there was only one.
  * @param {string} job
- * @param {Any[]} runs
+ * @param {Any[]} records of the firing
  * @param {Any|null} shown
+ * @param {string} retry when the next attempt is due, or ''
  * @param {number} now
  */
-function attempts(job, runs, shown, now) {
-  const all = runs.filter((run) => shown?.firing && run.firing === shown.firing && run.started_at);
-  const retry = all.map((run) => run.retry_at).filter((at) => at && Date.parse(at) > now)[0];
+function attempts(job, records, shown, retry, now) {
+  const all = records.filter((run) => run.started_at);
   if (all.length + (retry ? 1 : 0) < 2) {
     return [];
   }

@@ -2,26 +2,29 @@
 // latest response.
 
 /** @import {Child} from '../lib/dom.js' */
-import { h, redraw } from '../lib/dom.js';
-import { errorText } from '../lib/format.js';
+import { h, redraw, warning } from '../lib/dom.js';
+import { Resource } from '../state/resource.js';
 
 /** @template T what is asked for */
 export class JobTab extends HTMLElement {
   static observedAttributes = ['job'];
 
   #job = '';
-  #asked = 0;
-  #ask;
-  #draw;
+  #data;
+  #render;
 
   /**
    * @param {(job: string) => Promise<T>} ask
-   * @param {(answer: T, job: string) => Child[]} draw
+   * @param {(answer: T, job: string) => Child[]} render
    */
-  constructor(ask, draw) {
+  constructor(ask, render) {
     super();
-    this.#ask = ask;
-    this.#draw = draw;
+    this.#render = render;
+    this.#data = new Resource({
+      ask: async (job) => ({ value: await ask(job) }), // null can be an answer
+      changed: () => this.#draw(),
+      isShown: () => this.checkVisibility(),
+    });
   }
 
   attributeChangedCallback() {
@@ -30,23 +33,13 @@ export class JobTab extends HTMLElement {
       this.#job = job;
       redraw(this, null, () => [h('p', { class: 'dim' }, 'Loading …')]);
     }
-    if (job) {
-      void this.#load();
-    }
+    this.#data.update(job);
   }
 
-  async #load() {
-    const asked = ++this.#asked;
-    /** @type {Child[]} */
-    let content;
-    try {
-      content = this.#draw(await this.#ask(this.#job), this.#job);
-    } catch (error) {
-      content = [h('p', { class: 'is-warning' }, `Could not load this tab: ${errorText(error)}`)];
-    }
-    if (asked === this.#asked) {
-      // Equal text stays in place, so that a selection survives.
-      redraw(this, h('div', {}, ...content).textContent, () => content);
-    }
+  #draw() {
+    const { answer } = this.#data;
+    const content = [warning(this.#data.notice('this tab')), ...(answer ? this.#render(answer.value, this.#job) : [])];
+    // Equal text stays in place, so that a selection survives.
+    redraw(this, h('div', {}, ...content).textContent, () => content);
   }
 }

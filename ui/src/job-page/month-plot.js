@@ -2,8 +2,8 @@
 
 import { jobAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
-import { CostlyQuery } from '../state/costly-query.js';
-import { h, redraw } from '../lib/dom.js';
+import { Resource, costly } from '../state/resource.js';
+import { h, redraw, warning } from '../lib/dom.js';
 import { day, lastDays, period } from '../lib/periods.js';
 import { recordsOf } from '../runs/record-table.js';
 import { runPlot } from '../runs/run-plot.js';
@@ -19,7 +19,7 @@ function ask(job) {
 
 export class MonthPlot {
   #job = '';
-  #summary = new CostlyQuery(ask, () => this.#draw());
+  #summary = new Resource({ ask, changed: () => this.#draw(), isShown: () => this.#isShown(), pace: costly });
   #plot = h('div', { class: 'plot' });
   element = h('div', { class: 'month', 'data-testid': 'month-plot' }, h('h2', {}, `Last ${days} days`), this.#plot);
 
@@ -30,13 +30,18 @@ export class MonthPlot {
     this.#draw();
   }
 
+  /** @returns {boolean} */
+  #isShown() {
+    return this.element.checkVisibility();
+  }
+
   #draw() {
-    const { answer, error } = this.#summary;
-    redraw(this.#plot, [answer, error], () => {
+    const [{ answer }, notice] = [this.#summary, this.#summary.notice('the plot')];
+    redraw(this.#plot, [answer, notice], () => {
       if (!answer) {
-        return [h('p', { class: 'dim' }, error ? `Could not load the plot: ${error}.` : 'Loading …')];
+        return [h('p', { class: 'dim' }, notice || 'Loading …')];
       }
-      return runPlot(answer.buckets, day, store.now(), (from, to) => this.#listRuns(from, to));
+      return [...runPlot(answer.buckets, day, store.now(), (from, to) => this.#listRuns(from, to)), warning(notice)];
     });
   }
 

@@ -182,7 +182,15 @@ export function find(root, selector, kind) {
 export const actionButton = (label, act, props) => button(label, (event) => event.detail > 1 || act(), props);
 
 /** @type {WeakMap<Element, string>} */
-const drawnFrom = new WeakMap();
+let drawnFrom = new WeakMap();
+
+/** Makes the next redraw of every element take effect. Words such as "tomorrow" change although their data does not. */
+export function expireDrawings() {
+  drawnFrom = new WeakMap();
+}
+
+/** A paragraph that warns of missing or outdated data, or nothing. @param {string} text */
+export const warning = (text) => text !== '' && h('p', { class: 'is-warning', role: 'status' }, isolated(text));
 
 /**
  * Replaces the children of an element if their data has changed. The focus moves to the

@@ -30,7 +30,7 @@ async function* numbered(chunks) {
 
 /**
  * Counts the matching lines, and returns the first ones with the lines around them. Notes of the agent
- * are always returned, because they say what could not be searched.
+ * are always returned, because they say what could not be searched. end is the number of the last line.
  * @param {AsyncIterable<string>} chunks
  * @param {(text: string) => boolean} matches
  * @param {number} limit about how many lines to return
@@ -38,11 +38,12 @@ async function* numbered(chunks) {
 export async function excerpt(chunks, matches, limit) {
   /** @type {Numbered[][]} */
   const [lines, before] = [[], []];
-  let [total, after] = [0, 0];
+  let [total, after, end] = [0, 0, 0];
   for await (const batch of numbered(chunks)) {
     for (const line of batch) {
       const match = line.number > 0 && matches(line.text);
       total += Number(match);
+      end = Math.max(end, line.number);
       if (line.number === 0 && lines.length < 2 * limit) {
         lines.push(line);
         before.length = 0;
@@ -54,5 +55,5 @@ export async function excerpt(chunks, matches, limit) {
       }
     }
   }
-  return { lines, total };
+  return { lines, total, end };
 }

@@ -1,12 +1,12 @@
-// Shows the end of the output of a job's newest run, then follows that run and later ones. The search
-// and the download cover the whole output.
+// Shows the end of the output of one run, and follows it. The search and the download cover the whole output.
 
 /** @import {LogLine} from '../api/types.js' */
 import * as api from '../api/client.js';
 import { pieces, plain } from './ansi.js';
 import { button, download, h, setAttribute, setText } from '../lib/dom.js';
 import { excerpt } from './excerpt.js';
-import { followOutput, readRun } from './follow-output.js';
+import { readRun } from './follow-output.js';
+import { activeRuns, featuredRun } from '../health/job-health.js';
 import * as format from '../lib/format.js';
 import { highlight } from '../lib/highlight.js';
 import { pref, setPref } from '../state/preferences.js';
@@ -25,13 +25,18 @@ const blockLines = 100;
 const maxPattern = 200;
 const maxSearched = 2000;
 
-/** @typedef {{element: HTMLElement, text: string}} Shown */
+/** @typedef {{element: HTMLElement, text: string, number: number}} Shown */
+/**
+ * The result of a search in the whole output.
+ * @typedef {{shown: Shown[], total: number, end: number, pattern: RegExp, matches: (line: string) => boolean}} Excerpt
+ *   end: the number of the last line that was searched
+ */
 
 class LogView extends HTMLElement {
   static observedAttributes = ['job', 'run'];
 
   #job = '';
-  /** The run whose output is shown, '' for the newest and those that follow it. */
+  /** The run whose output is shown, '' if the job has none. */
   #run = '';
   #asked = false;
   /** @type {Shown[]} */
@@ -49,6 +54,8 @@ class LogView extends HTMLElement {
   #skipped = false;
   /** @type {AbortController|null} while lines of the whole output are loaded or shown */
   #excerpting = null;
+  /** @type {Excerpt|null} */
+  #searchResult = null;
   /** @type {Shown[]} */
   #found = [];
   #at = -1;
@@ -150,7 +157,7 @@ class LogView extends HTMLElement {
     this.#applyPrefs();
   }
 
-  /** Shows the output of the job, and of the run, that the attributes name; '' for none. */
+  /** Shows the output of the job, and of the run, that the attributes name. The default is the featured run. */
   attributeChangedCallback() {
     if (!this.#asked) {
       this.#asked = true;
@@ -162,22 +169,32 @@ class LogView extends HTMLElement {
   }
 
   #begin() {
-    const [job, run] = [this.getAttribute('job') ?? '', this.getAttribute('run') ?? ''];
+    const job = this.getAttribute('job') ?? '';
+    const entry = store.entries.get(job);
+    const run = this.getAttribute('run') || (entry && featuredRun(entry.job)) || '';
     if (this.#job === job && this.#run === run && this.#reading) {
       return;
     }
     this.#reading?.abort();
     this.#reading = null;
+    if (this.#job !== job) {
+      this.#search.value = '';
+    }
     if (this.#job !== job || this.#run !== run) {
       [this.#job, this.#run] = [job, run];
       this.#lastID = '';
       this.#empty();
     }
     if (job) {
-      this.#setFollow(run === '');
+      this.#setFollow(!this.hasAttribute('run') || this.#isRunning);
       this.#read();
       this.#live();
     }
+  }
+
+  get #isRunning() {
+    const job = store.entries.get(this.#job)?.job;
+    return job !== undefined && activeRuns(job).some((run) => run.run_id === this.#run);
   }
 
   #applyPrefs() {
@@ -220,7 +237,7 @@ class LogView extends HTMLElement {
     if (this.#run) {
       void readRun(this.#job, this.#run, reader);
     } else {
-      followOutput(this.#job, reader);
+      this.#end('no-output');
     }
   }
 
@@ -235,7 +252,7 @@ class LogView extends HTMLElement {
         this.#number === 0
           ? 'This run has no captured output, or it is no longer stored.'
           : 'End of the output of this run.';
-      this.#setNote(`${said}${this.#run ? '' : ' The next run will appear here.'}`);
+      this.#setNote(`${said}${this.hasAttribute('run') ? '' : ' The next run will appear here.'}`);
       if (this.#excerpting) {
         this.#searched(); // the output has grown
       } else if (this.#number > 0 && !this.#skipped) {
@@ -246,7 +263,7 @@ class LogView extends HTMLElement {
 
   /** The stored last lines of a run count from 1. Its record says how many came before. @param {string} lastID */
   async #renumber(lastID) {
-    const printed = await api.record(this.#job, api.runOf(lastID)).then(
+    const printed = await api.record(this.#job, this.#run).then(
       ({ run }) => run?.output_lines ?? 0,
       () => 0,
     );
@@ -280,17 +297,14 @@ class LogView extends HTMLElement {
         .filter(Boolean)
         .join(' '),
     );
-    if (!this.#ended && this.#reading && job?.running) {
-      this.#setNote('● Live', 'is-running');
+    if (!this.#ended && this.#reading && this.#isRunning) {
+      const showsBeginning = this.#excerpting && !this.#search.value;
+      this.#setNote(showsBeginning ? 'The run continues.' : '● Live', 'is-running');
     }
   }
 
   /** @param {LogLine[]} lines @param {string} lastID */
   #take(lines, lastID) {
-    if (api.runOf(lastID) !== api.runOf(this.#lastID)) {
-      this.#rule('end of run output');
-      [this.#number, this.#skipped] = [0, false];
-    }
     this.#lastID = lastID;
     // Lines may have been dropped by the agent or in the stream.
     const missing = api.linesAt(lastID) - lines.length - this.#number - this.#waiting.length;
@@ -340,6 +354,7 @@ class LogView extends HTMLElement {
     if (this.#search.value && !this.#excerpting) {
       this.#searched();
     }
+    this.#searchNewLines();
     if (this.#follow) {
       this.#text.scrollTop = this.#text.scrollHeight;
     }
@@ -408,6 +423,7 @@ class LogView extends HTMLElement {
     const matches = (/** @type {string} */ line) =>
       pattern !== null && (regex ? line.slice(0, maxSearched) : line).search(pattern) >= 0;
     this.#excerpting?.abort();
+    this.#searchResult = null;
     this.#excerpting = this.#partial && (pattern || pressed(this.#beginning)) ? new AbortController() : null;
     if (this.#excerpting) {
       const { signal } = this.#excerpting;
@@ -421,6 +437,7 @@ class LogView extends HTMLElement {
       this.#excerpt.replaceChildren();
       this.#markMatches(this.#lines, pattern, matches);
     }
+    this.#live();
   }
 
   /**
@@ -432,8 +449,8 @@ class LogView extends HTMLElement {
    */
   async #showExcerpt(pattern, regex, matches, signal) {
     try {
-      const response = await api.wholeOutput(this.#job, api.runOf(this.#lastID), signal);
-      const { lines, total } = await excerpt(
+      const response = await api.wholeOutput(this.#job, this.#run, signal);
+      const { lines, total, end } = await excerpt(
         api.chunks(response),
         (line) => !pattern || matches(plain(line)),
         excerptLines,
@@ -445,18 +462,49 @@ class LogView extends HTMLElement {
       );
       this.#excerpt.replaceChildren(...shown.map((line) => line.element));
       [this.#text.hidden, this.#cut.hidden, this.#excerpt.hidden, this.#excerpt.scrollTop] = [true, true, false, 0];
-      this.#markMatches(shown, pattern, matches);
-      setText(
-        this.#hits,
-        !pattern
-          ? `The first ${format.count(lines.length, 'line')}`
-          : `${format.count(total, 'match', 'matches')} in the whole output${total > this.#found.length ? `; the first ${this.#found.length} are shown` : ''}`,
-      );
+      if (pattern) {
+        this.#searchResult = { shown, total, end, pattern, matches };
+        this.#markResult(this.#searchResult);
+        this.#searchNewLines();
+      } else {
+        this.#markMatches(shown, null, matches);
+        setText(this.#hits, `The first ${format.count(lines.length, 'line')}`);
+      }
     } catch (error) {
       if (!signal.aborted) {
         setText(this.#hits, `Could not read the whole output: ${format.errorText(error)}`);
       }
     }
+  }
+
+  /** Adds the matches that a run has printed since its whole output was searched. */
+  #searchNewLines() {
+    const result = this.#searchResult;
+    if (!result || this.#number <= result.end) {
+      return;
+    }
+    const fresh = this.#lines.slice(result.end - this.#number);
+    if (fresh[0]?.number !== result.end + 1) {
+      this.#searched(); // The stream has left out lines.
+      return;
+    }
+    result.end = this.#number;
+    const found = fresh.filter(({ text }) => result.matches(text));
+    if (found.length > 0) {
+      const room = Math.max(0, maxLines - result.shown.length);
+      const added = found.slice(0, room).map(({ text, number }) => drawLine({ line: text }, number));
+      result.total += found.length;
+      result.shown.push(...added);
+      this.#excerpt.append(...added.map(({ element }) => element));
+      this.#markResult(result);
+    }
+  }
+
+  /** @param {Excerpt} result */
+  #markResult({ shown, total, pattern, matches }) {
+    this.#markMatches(shown, pattern, matches);
+    const part = total > this.#found.length ? `; ${this.#found.length} are shown` : '';
+    setText(this.#hits, `${format.count(total, 'match', 'matches')} in the whole output${part}`);
   }
 
   /** @param {Shown[]} lines @param {RegExp|null} pattern @param {(line: string) => boolean} matches */
@@ -492,7 +540,7 @@ class LogView extends HTMLElement {
 
   /** A plain link could not send the token. */
   async #download() {
-    const run = this.#run || api.runOf(this.#lastID);
+    const run = this.#run;
     if (!run) {
       toast('There is no output to download.');
       return;
@@ -525,7 +573,7 @@ function drawLine({ line, stream = '', at }, number, received) {
       ...pieces(line).map(({ text, classes }) => (classes ? h('span', { class: classes, text }) : text)),
     ),
   );
-  return { element, text: plain(line) };
+  return { element, text: plain(line), number };
 }
 
 /** Cuts a long line to the part around the first match. @param {string} line @param {RegExp|null} pattern */

@@ -10,6 +10,7 @@ import { healthOfOutcome } from '../health/job-health.js';
 import { nameOn } from '../api/qualified-names.js';
 import { cause, starter, triggers } from '../health/status-text.js';
 import { labelled } from '../health/status-icons.js';
+import { silentHosts } from '../health/node-problems.js';
 import { plain } from '../output/ansi.js';
 import { resultName, statuses } from './run-plot.js';
 import { store } from '../state/store.js';
@@ -60,6 +61,23 @@ export function recordCells({ job, status, time, run, missed }) {
   ];
 }
 
+/** Names the hosts that do not respond, and the runs that they have begun. Returns '' if there are none. */
+export function missingHostsNote() {
+  const hosts = silentHosts(store.cluster, store.problems);
+  if (hosts.length === 0) {
+    return '';
+  }
+  const begun = store
+    .list()
+    .flatMap(({ job }) =>
+      (job.running_on ?? [])
+        .filter((run) => run.unreachable)
+        .map((run) => `${job.name} at ${when(run.started_at, store.now())}`),
+    );
+  const unfinished = begun.length > 0 ? ` Started there, without a known result: ${listed(begun)}.` : '';
+  return `${listed(hosts)} ${hosts.length > 1 ? 'are' : 'is'} not responding, so recent runs may be missing.${unfinished}`;
+}
+
 /**
  * Says which records may be missing.
  * @param {Pick<RunPage, 'complete_since'|'gaps'|'catching_up'>} coverage
@@ -67,7 +85,7 @@ export function recordCells({ job, status, time, run, missed }) {
  */
 export function coverageNote({ complete_since: since, gaps = [], catching_up: catchingUp }, from = '') {
   const at = (/** @type {string} */ instant) => when(instant, store.now());
-  const notes = [];
+  const notes = [missingHostsNote()];
   if (catchingUp) {
     notes.push('This node is still fetching older records.');
   }
@@ -82,7 +100,7 @@ export function coverageNote({ complete_since: since, gaps = [], catching_up: ca
   if (!complete) {
     notes.push(`Records from before ${at(since)} may be missing.`);
   }
-  return notes.join(' ');
+  return notes.filter(Boolean).join(' ');
 }
 
 /**

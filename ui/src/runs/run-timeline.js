@@ -3,12 +3,12 @@
 /** @import {RunLane, RunSpan, RunTimeline} from '../api/types.js' */
 import { runsAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
-import { CostlyQuery } from '../state/costly-query.js';
-import { h, isolated, redraw, svg } from '../lib/dom.js';
+import { Resource, costly } from '../state/resource.js';
+import { h, isolated, redraw, svg, warning } from '../lib/dom.js';
 import { count, dayOfMonth, time, when } from '../lib/format.js';
 import { healthOfOutcome } from '../health/job-health.js';
 import { day } from '../lib/periods.js';
-import { coverageNote } from './record-table.js';
+import { coverageNote, missingHostsNote } from './record-table.js';
 import { resultName, statuses } from './run-plot.js';
 import { store } from '../state/store.js';
 
@@ -23,13 +23,15 @@ export class Timeline {
   element = h('div', { class: 'timeline', 'data-testid': 'timeline' });
   /** @type {Record<string, string>} */
   #filters = {};
-  #query = new CostlyQuery(
-    (query) => api.timeline(new URLSearchParams(query)),
-    () => this.#draw(),
-  );
+  #query = new Resource({
+    ask: (query) => api.timeline(new URLSearchParams(query)),
+    changed: () => this.#draw(),
+    isShown: () => this.element.checkVisibility(),
+    pace: costly,
+  });
 
   constructor() {
-    store.on('events', () => this.element.checkVisibility() && this.show(this.#filters));
+    store.on('events', () => this.#query.invalidate());
     store.on('tick', () => this.element.checkVisibility() && this.#draw());
     addEventListener('resize', () => this.#draw());
   }
@@ -46,14 +48,15 @@ export class Timeline {
     if (this.element.matches(':active')) {
       return;
     }
-    const { answer, error } = this.#query;
+    const [{ answer }, notice] = [this.#query, this.#query.notice('the timeline')];
     const maxTicks = innerWidth < narrowScreen ? 4 : 10;
-    redraw(this.element, [answer, error, maxTicks], () => {
-      if (!answer || error) {
-        return [h('p', { class: 'pager dim' }, error ? `Could not load the timeline: ${error}.` : 'Loading …')];
+    redraw(this.element, [answer, notice, maxTicks, missingHostsNote()], () => {
+      if (!answer) {
+        return [h('p', { class: 'pager dim' }, notice || 'Loading …')];
       }
       const [from, to] = [Date.parse(answer.from), Date.parse(answer.to)];
       return [
+        warning(notice),
         h('div', { class: 'pager dim' }, h('p', {}, summary(answer, !this.#filters['to'])), legend(answer.lanes)),
         answer.jobs > 0 && axis(from, to, maxTicks),
         ...answer.lanes.map((lane) => laneRow(lane, from, to, this.#filters)),

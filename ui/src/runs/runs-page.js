@@ -11,7 +11,7 @@ import { Filters } from '../widgets/filters.js';
 import { count, duration } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
 import { lastNight } from '../lib/periods.js';
-import { coverageNote, pageNote, recordCells, recordFilters, recordHeads } from './record-table.js';
+import { coverageNote, missingHostsNote, pageNote, recordCells, recordFilters, recordHeads } from './record-table.js';
 import { Timeline } from './run-timeline.js';
 import { store } from '../state/store.js';
 
@@ -40,6 +40,7 @@ class RunsPage extends HTMLElement {
   #periods = periods.map(([label, period]) => button(label, () => this.#filters.set(period()), { class: 'show' }));
   /** The nodes that the filter offers. */
   #nodes = '';
+  #missing = '';
 
   connectedCallback() {
     this.#runs.table.classList.add('all-runs');
@@ -57,12 +58,15 @@ class RunsPage extends HTMLElement {
       ...this.#tabs.map(({ section }) => section),
     );
     document.addEventListener('route', () => this.#show());
-    store.on('events', () => {
-      this.#runs.outdated = true;
-    });
+    const invalidate = () => [this.#runs, this.#totals].forEach((list) => list.invalidate());
+    store.on('events', invalidate);
     store.on('tick', () => {
       if (this.#nodes !== store.nodes.join()) {
         this.#show();
+      }
+      if (this.#missing !== missingHostsNote()) {
+        this.#missing = missingHostsNote();
+        invalidate();
       }
     });
   }

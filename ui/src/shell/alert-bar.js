@@ -348,7 +348,7 @@ class AlertBar extends HTMLElement {
     const alerts = currentAlerts();
     document.body.classList.toggle(
       'stale',
-      alerts.some((alert) => alert.id === 'stale-banner'),
+      alerts.some((alert) => alert.id === 'stale-banner' || alert.id === 'locked-banner'),
     );
     for (const [id, { element }] of this.#shown) {
       if (!alerts.some((alert) => alert.id === id)) {

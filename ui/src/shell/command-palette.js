@@ -1,9 +1,13 @@
 // The command palette.
 
 import * as actions from '../actions/actions.js';
+import { openMitigation } from '../actions/bulk-dialog.js';
+import { extraRun, stopRun } from '../actions/offers.js';
+import { perform } from '../actions/perform.js';
+import { when } from '../lib/format.js';
 import { jobAddress } from '../routing/fragments.js';
 import { h, isolated, replace, setAttribute } from '../lib/dom.js';
-import { anyPause, healths } from '../health/job-health.js';
+import { activeRuns, anyPause, healths, isApproval } from '../health/job-health.js';
 import { openHelp } from './shortcuts-dialog.js';
 import { openTail } from '../output/multi-tail.js';
 import { pref, setPref } from '../state/preferences.js';
@@ -107,7 +111,7 @@ function commands() {
           label: `Start or stop the ${what} jobs …`,
           hint: `${names.length}`,
           operates: true,
-          act: () => actions.openLoaded((dialogs) => dialogs.openMitigation(names)),
+          act: () => openMitigation(names),
         },
       ]),
   ];
@@ -122,11 +126,13 @@ function jobCommands() {
     };
     /** @type {Command[]} */
     const list = [{ label: 'Open', hint: healths[health], job: name, act: go('') }];
-    if (job.enabled) {
-      list.push({ label: 'Run', hint: '', job: name, operates: true, act: () => void actions.run(name) });
+    if (job.enabled && !isApproval(job)) {
+      list.push({ label: 'Run', hint: '', job: name, operates: true, act: () => perform(extraRun(name)) });
     }
-    if (job.running) {
-      list.push({ label: 'Stop', hint: '', job: name, operates: true, act: () => void actions.cancel(name) });
+    const starts = job.running && activeRuns(job).length === 0;
+    for (const run of starts ? [undefined] : activeRuns(job)) {
+      const hint = run ? `${when(run.started_at, store.now(), true)} on ${run.node}` : '';
+      list.push({ label: 'Stop', hint, job: name, operates: true, act: () => perform(stopRun(name, run)) });
     }
     if (anyPause(job)) {
       list.push({

@@ -8,6 +8,17 @@ import { store } from '../state/store.js';
 /** @type {HTMLDialogElement|null} */
 let shown = null;
 
+/**
+ * Loads the page again with a different token. That discards all data and requests of the previous token, and keeps
+ * the address.
+ * @param {string} value '' for none
+ */
+function changeToken(value) {
+  setToken(value);
+  document.body.hidden = true;
+  location.reload();
+}
+
 /** Opens the dialog, once. A user of a proxy has no token. */
 export function askToken() {
   if (shown?.open || store.user || store.signedOut) {
@@ -34,18 +45,11 @@ export function askToken() {
       ),
       refused ? h('p', { class: 'error', role: 'alert' }, 'The agent rejected the token.') : null,
       h('label', {}, 'Token', input),
-      token()
-        ? button('Forget the token', () => {
-            setToken('');
-            shown?.close();
-            store.unlock();
-          })
-        : null,
+      token() ? button('Forget the token', () => changeToken('')) : null,
     ],
     'Use token',
     () => {
-      setToken(input.value.trim());
-      store.unlock();
+      changeToken(input.value.trim());
       return true;
     },
   );

@@ -29,8 +29,8 @@ import { onPref, pref } from './preferences.js';
 
 /**
  * jobs: passes the changed names, or null if the list changed; link: the connection state changed;
- * tick: once a second.
- * @typedef {'jobs'|'cluster'|'config'|'access'|'machine'|'link'|'events'|'tick'} Topic
+ * tick: once a second; refresh: all data must be loaded again; day: midnight has passed.
+ * @typedef {'jobs'|'cluster'|'config'|'access'|'machine'|'link'|'events'|'tick'|'refresh'|'day'} Topic
  */
 
 /** @typedef {'starting'|'live'|'polling'|'paused'|'lost'|'locked'} Link */
@@ -146,6 +146,7 @@ class Store {
   #lastID = '';
   #overdueAt = 0;
   #seenAt = 0;
+  #day = new Date().getDate();
   /** @type {AbortController|null} */
   #following = null;
 
@@ -327,13 +328,8 @@ class Store {
     } else {
       this.#unfollow();
     }
+    this.#emit('refresh');
     void this.#poll(true);
-  }
-
-  /** Reconnects after the token has changed. */
-  unlock() {
-    this.#unfollow();
-    this.refresh();
   }
 
   /**
@@ -370,8 +366,18 @@ class Store {
       }
     }
     if (!document.hidden) {
+      this.#noticeMidnight();
       this.#overdue();
       this.#emit('tick');
+    }
+  }
+
+  #noticeMidnight() {
+    const day = new Date(this.now()).getDate();
+    if (this.#day !== day) {
+      this.#day = day;
+      this.#emit('day');
+      this.refresh();
     }
   }
 

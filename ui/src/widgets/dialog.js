@@ -34,6 +34,18 @@ export function open(title, testid, content, submit, act) {
       dialog.close();
     }
   });
+  // The second half of a double click must neither confirm nor close a dialog that the first half has opened.
+  dialog.addEventListener(
+    'click',
+    (event) => {
+      const isControl = event.target === dialog || /** @type {Element} */ (event.target).closest('form > .acts');
+      if (event.detail > 1 && isControl) {
+        event.preventDefault();
+        event.stopImmediatePropagation();
+      }
+    },
+    { capture: true },
+  );
   // A click on the backdrop closes it.
   dialog.addEventListener('click', (event) => {
     if (event.target === dialog) {

@@ -3,25 +3,17 @@
 /** @import {Child} from '../lib/dom.js' */
 /** @import {Filters} from './filters.js' */
 import { button, h, labelledTable, redraw, setText } from '../lib/dom.js';
-import { errorText } from '../lib/format.js';
-import { store } from '../state/store.js';
+import { Resource, costly } from '../state/resource.js';
 
 /** @typedef {{rows: Child[][], next?: string, note?: string}} Page next: the cursor of the next page */
 
 const pageSize = 50;
-// Milliseconds between two automatic updates.
-const updateEvery = 3000;
 
 export class PagedList {
-  /** Whether there may be new records. */
-  outdated = false;
-
   table = h('div', { class: 'records' });
 
   #address = '';
   #query = new URLSearchParams();
-  #asked = 0;
-  #loadedAt = 0;
   #next = '';
   /** The cursor of the page before each page that was visited. @type {Map<string, string>} */
   #before = new Map();
@@ -34,7 +26,7 @@ export class PagedList {
   });
   #filters;
   #heads;
-  #ask;
+  #page;
 
   /**
    * @param {Filters} filters
@@ -47,19 +39,13 @@ export class PagedList {
     setText(this.#older, forward);
     this.#filters = filters;
     this.#heads = heads;
-    this.#ask = ask;
     this.table.append(h('div', { class: 'pager' }, this.#note, this.#newer, this.#older), this.#rows);
-    store.on('tick', () => {
+    this.#page = new Resource({
+      ask: () => ask(new URLSearchParams([...this.#query, ['limit', String(pageSize)]])),
+      changed: () => this.#draw(),
       // Rows must not move under the pointer.
-      if (
-        this.outdated &&
-        this.table.checkVisibility() &&
-        Date.now() - this.#loadedAt > updateEvery &&
-        !this.#query.has('cursor') &&
-        !this.#rows.matches(':hover')
-      ) {
-        void this.#load();
-      }
+      isShown: () => this.table.checkVisibility() && !this.#rows.matches(':hover'),
+      pace: costly,
     });
   }
 
@@ -70,35 +56,33 @@ export class PagedList {
       redraw(this.#rows, null, () => []);
       setText(this.#note, 'Loading …');
     }
-    this.outdated = true;
-    if (this.#address !== address || String(this.#query) !== String(query)) {
-      this.#address = address;
-      this.#query = query;
-      void this.#load();
+    [this.#address, this.#query] = [address, query];
+    this.#page.update(`${address}/${query}`);
+  }
+
+  /** Says that there may be new records. They appear only on the first page. */
+  invalidate() {
+    if (!this.#query.has('cursor')) {
+      this.#page.invalidate();
     }
   }
 
-  async #load() {
-    const asked = ++this.#asked;
-    [this.outdated, this.#loadedAt] = [false, Date.now()];
-    /** @type {Page} */
-    const page = await this.#ask(new URLSearchParams([...this.#query, ['limit', String(pageSize)]])).catch((error) => {
-      this.outdated = error.status !== 400;
-      return { rows: [], note: `Could not load the list: ${errorText(error)}.` };
-    });
-    if (asked !== this.#asked) {
-      return;
-    }
-    this.#next = page.next ?? '';
-    this.#older.disabled = !this.#next;
+  #draw() {
+    const { rows = [], next = '', note = '' } = this.#page.answer ?? {};
+    this.#next = next;
+    this.#older.disabled = !next;
     this.#newer.disabled = !this.#query.has('cursor');
-    setText(this.#note, page.note ?? '');
+    setText(this.#note, this.#page.notice('the list') || note);
+    this.#note.className = this.#page.error ? 'is-warning' : 'dim';
+    if (this.#page.error && this.#page.answer) {
+      return; // The cells are already in the table.
+    }
     const table = labelledTable(
       this.#heads,
-      page.rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell)))),
+      rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell)))),
     );
     redraw(this.#rows, [String(this.#query), table.textContent, table.querySelector('a')?.hash], () => [
-      page.rows.length > 0 && table,
+      rows.length > 0 && table,
     ]);
   }
 }

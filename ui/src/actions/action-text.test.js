@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+process.env.TZ = 'Europe/Berlin';
+const { widened, withLocalTimes } = await import('./action-text.js');
+
+test("times are in the reader's zone, and notes stay as they are", () => {
+  const detail = 'planned from 2026-01-05T06:00:00Z until 2026-01-06T06:00:00Z: until 2026-01-07T06:00:00Z';
+  assert.equal(
+    withLocalTimes(detail, Date.parse('2026-01-05T01:00:00Z')),
+    'planned from 07:00 until 07:00 tomorrow: until 2026-01-07T06:00:00Z',
+  );
+});
+
+test('a part of a name finds its entries', () => {
+  const widen = (query) => String(widened(new URLSearchParams(query), (name) => name === 'backup'));
+  assert.equal(widen('job=back&who=ops&action=pause'), 'job=*back*&who=*ops*&action=pause');
+  assert.equal(widen('job=backup&who=o*'), 'job=backup&who=o*');
+});

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { offersFor, offersOfStep } from './offers.js';
+
+const firing = '2026-01-05T06:00:00Z';
+const advised = (command, rerun, kind = 'failing') => ({
+  health: { conditions: [{ kind, command: `yacron2 ${command} load`, rerun, node: 'b' }] },
+});
+
+for (const [what, job, want] of [
+  ['a healthy job', {}, { label: 'Run now', node: undefined }],
+  ['a waiting approval', { awaiting: [firing] }, { label: 'Approve', firing, again: false }],
+  ['a rejected approval', advised('chain approve', { firing }), { kind: 'decide', again: true }],
+  ['a failed firing', advised('run', { firing, again: true }), { kind: 'rerun', label: 'Run again' }],
+  ['a missed firing', advised('run', { firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
+  ['a failed step', advised('chain retry', { firing }), { kind: 'retry', firing, from: ['load'] }],
+  ['a step repaired outside of its round', advised('chain retry', { firing, from: ['mail'] }), { from: ['mail'] }],
+  ['an overdue chain', advised('chain run', undefined, 'overdue'), { kind: 'round' }],
+  ['a failure on one host', { clusterPolicy: 'EveryNode', ...advised('run') }, { kind: 'run', node: 'b' }],
+]) {
+  test(`the main action for ${what}`, () => {
+    const advice = offersFor({ name: 'load', ...job }).main;
+    assert.deepEqual(advice, { ...advice, ...want });
+  });
+}
+
+const older = '2026-01-04T06:00:00Z';
+const opened = (outcome) => ({ run_id: 'old', firing: older, outcome });
+
+for (const [what, job, run, isStep, want] of [
+  ['a success', {}, opened('success'), false, { kind: 'rerun', again: true }],
+  ['a failure before a newer one', advised('run', { firing }), opened('failure'), false, { kind: 'rerun' }],
+  ['a failed step', advised('chain retry', { firing }), opened('failure'), true, { kind: 'retry' }],
+  ['a rejection', { command: '', awaiting: [firing] }, opened('failure'), true, { kind: 'decide', again: true }],
+  ['a round that waits again', { command: '', awaiting: [older, firing] }, opened('failure'), true, { again: false }],
+]) {
+  test(`the page of an older run acts on its own firing: ${what}`, () => {
+    const { main } = offersFor({ name: 'load', ...job }, run, isStep);
+    assert.deepEqual(main, { ...main, ...want, firing: older });
+  });
+}
+
+test('the page of an approved round offers no decision on a different round', () => {
+  const { main, reject } = offersFor({ name: 'review', command: '', awaiting: [firing] }, opened('success'), true);
+  assert.deepEqual([main.kind, reject], ['run', undefined]);
+});
+
+test('Stop applies only to the run that is shown', () => {
+  const job = { name: 'load', running: true, running_on: [{ run_id: 'a' }, { run_id: 'b' }] };
+  assert.equal(offersFor(job, { run_id: 'a' }).stop.run.run_id, 'a');
+  assert.equal(offersFor(job).stop.run.run_id, 'b');
+  assert.equal(offersFor(job, opened('success')).stop, undefined);
+});
+
+test('a rejected step can be approved in its round', () => {
+  for (const step of [{ state: 'failed' }, { state: 'skipped', run: { outcome: 'cancelled' } }]) {
+    const [offer] = offersOfStep({ name: 'review', approval: true, ...step }, older);
+    assert.deepEqual([offer.label, offer.firing, offer.again], ['Approve anyway', older, true]);
+  }
+});

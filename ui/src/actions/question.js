@@ -1,0 +1,72 @@
+// A dialog that shows the current state of something, and then acts on exactly that state.
+
+/** @import {Child} from '../lib/dom.js' */
+import { askToSignIn } from './actions.js';
+import { APIError } from '../api/client.js';
+import { h, isolated, replace } from '../lib/dom.js';
+import { errorText } from '../lib/format.js';
+import { store } from '../state/store.js';
+import { open } from '../widgets/dialog.js';
+import { toast } from '../widgets/toasts.js';
+
+/** What the user sees, and the request that applies to it. send returns the result in words. @typedef {{content: Child[], send: () => Promise<string>}} Shown */
+
+/**
+ * Asks before an action. If the agent refuses because the state has changed, the dialog shows the new state and asks
+ * again. After any other error, it stays open with its values. The promise resolves when the dialog is open.
+ * @param {object} question
+ * @param {string} question.job
+ * @param {string} question.title
+ * @param {string} question.testid
+ * @param {string} question.submit
+ * @param {string} question.failed begins an error message
+ * @param {() => Promise<Shown>} load
+ */
+export async function ask({ job, title, testid, submit, failed }, load) {
+  const body = h('div', { class: 'question' });
+  const error = h('p', { class: 'error', role: 'alert' });
+  /** @type {Shown} */
+  let shown;
+  let isSending = false;
+
+  const show = async () => {
+    shown = await load();
+    replace(body, ...shown.content);
+  };
+  /** @param {unknown} failure */
+  const explain = async (failure) => {
+    askToSignIn(failure);
+    if (!(failure instanceof APIError && failure.code === 'changed')) {
+      return `${failed}: ${errorText(failure)}`;
+    }
+    return show().then(
+      () => `${failed}, because this has changed since it was shown. Check the new state, and confirm again.`,
+      (other) => `${failed}, because this has changed. The new state could not be loaded: ${errorText(other)}`,
+    );
+  };
+  const send = async () => {
+    isSending = true;
+    try {
+      toast(`${job}: ${await shown.send()}`, 'good');
+      dialog.close();
+    } catch (failure) {
+      replace(error, isolated(await explain(failure)));
+    }
+    isSending = false;
+    await store.touch(job);
+  };
+
+  try {
+    await show();
+  } catch (failure) {
+    toast(`${failed}: ${errorText(failure)}`, 'bad');
+    askToSignIn(failure);
+    return;
+  }
+  const dialog = open(title, testid, [body, error], submit, () => {
+    if (!isSending) {
+      void send();
+    }
+    return false;
+  });
+}
