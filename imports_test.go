@@ -190,7 +190,7 @@ var testsMayImport = map[string][]string{
 	"test/e2e":             {"test/lib/testcluster", "test/lib/netcluster", "test/lib/smtptest", "api", "election", "scheduler/history", "internal/lists"},
 	"agent/audit/trail":    {"scheduler/schedule"},
 	"test/chaos":           {"api", "test/chaos/judge", "test/lib/testcluster", "test/lib/netcluster", "test/lib/realstore"},
-	"test/agentsim":        {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "core", "gossip/states", "internal/lists", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge", "test/lib/simnet"},
+	"test/agentsim":        {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "core", "gossip/states", "internal/lists", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "scheduler/run/cgroup", "test/chaos/judge", "test/lib/simnet"},
 	"test/backends":        {"test/lib/testcluster", "test/lib/saveddata", "test/lib/realstore", "api"},
 	"test/fleet":           {"agent", "agent/config", "api", "command", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "internal/lists", "test/lib/testcluster"},
 	"test/nettest":         {"test/lib/testcluster", "test/lib/netcluster", "api", "election"},
