@@ -88,7 +88,7 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 		Retry:    jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
 		Reported: jobspec.Reported{Failures: true, Output: true, Misses: true, Limits: true},
 	}
-	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots"}
+	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots", "WaitsForSilentRun"}
 	onVoter := reflect.ValueOf(health.DefinitionOf(published(t, job)))
 	for field, want := range reflect.ValueOf(health.DefinitionOf(job)).Fields() {
 		if want.IsZero() && !slices.Contains(onlyForLeaderJobs, field.Name) {
