@@ -32,7 +32,10 @@ scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
 	case "$*" in validate | "next -"[nj]* | "job try "[a-z]*) set -- "$@" -config-dir etc/yacron2.d ;; esac
-	case "$1 $2" in "cluster init" | "cluster join") set -- "$@" -config-dir etc/yacron2.d -name "${PWD##*/}" ;; esac
+	case "$1 $2" in "cluster init" | "cluster join")
+		set -- "$@" -config-dir etc/yacron2.d
+		case "$*" in *" -name "*) ;; *) set -- "$@" -name "${PWD##*/}" ;; esac # instead of the host name
+	esac
 	if [ "$1 $2" = "cluster init" ] && usr/bin/yacron2 help cluster init | grep -e -force >/dev/null; then
 		set -- "$@" -force # saves the wait for an existing cluster
 	fi
