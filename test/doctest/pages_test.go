@@ -71,7 +71,9 @@ func TestCertificates(t *testing.T) {
 func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "it builds the previous release")
 	t.Parallel()
-	c := buildByHand(t, testcluster.PreviousBinary(t))
+	c := buildVoters(newMachines(t, testcluster.PreviousBinary(t), "web1", "web2"))
+	c.follow(workstation, readSection(t, "many-hosts.md", "2. Add the web servers")[:2]...)
+	c.awaitFiring()
 	c.unpackArchive(workstation)
 	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")...)
 	c.awaitAgreement("gossip")
