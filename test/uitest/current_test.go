@@ -18,7 +18,7 @@ func TestSignInKeepsTheLinkAndDiscardsOldData(t *testing.T) {
 	n := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: "authToken: {value: to-work}"},
 		testcluster.Job{Name: "payroll", Schedule: "0 6 * * *", Command: "true"}).Nodes[0]
 	for link, want := range map[string][2]string{
-		"/#upcoming":                {browser.TestID("week"), "payroll"},
+		"/#upcoming":       {browser.TestID("week"), "payroll"},
 		"/#sandbox/@daily": {browser.TestID("sandbox"), "Next firings"},
 	} {
 		p := browser.Open(t, browser.Options{})
