@@ -148,6 +148,10 @@ func (c checker) mismatchHint(n *node, f *field) string {
 	switch {
 	case n.kind == mapping && inYAML && f.label != "":
 		return "begin each entry with a dash: - " + f.label + ": ..."
+	case f.name == "forEach" && inYAML:
+		return "name the variable that receives the values: forEach: {NAME: [a, b]}"
+	case f.name == "forEach":
+		return `name the variable that receives the values: for_each = { NAME = ["a", "b"] }`
 	case n.kind != scalar:
 	case f.kind == secretKind:
 		return "set value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
@@ -176,7 +180,7 @@ func (c checker) mismatchHint(n *node, f *field) string {
 func (c checker) freeMap(n *node, f *field) bool {
 	ok := true
 	for _, e := range n.entries {
-		if e.value.kind == mapping && f.elem != nil {
+		if f.elem != nil && (e.value.kind == mapping || f.elem.kind == listKind) {
 			ok = c.at(step{key: e.key}).check(e.value, f.elem) && ok
 		} else if e.value.kind != scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}

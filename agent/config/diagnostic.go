@@ -164,12 +164,16 @@ type collector struct {
 	ambiguous int              // the errors that are about ambiguities
 	inJob     string           // name of the job that is being read
 
+	familyOf map[string]string        // the name of the definition with forEach, for each of its jobs
+	reported map[familyKey]Diagnostic // see messageInFamily
+
 	full     bool // a limit was exceeded: nothing more is read
 	compared int  // names that suggest has compared
 }
 
 func newCollector() *collector {
-	return &collector{seen: map[seenKey]int{}, kept: map[Severity]int{}, dropped: map[Severity]int{}}
+	return &collector{seen: map[seenKey]int{}, kept: map[Severity]int{}, dropped: map[Severity]int{},
+		familyOf: map[string]string{}, reported: map[familyKey]Diagnostic{}}
 }
 
 // dropsErrors reports whether further errors are only counted, so that they need no hints.
@@ -180,6 +184,29 @@ type seenKey struct {
 	line, column int
 	message      string
 	severity     Severity
+}
+
+type familyKey struct {
+	at          pos
+	family, key string
+	severity    Severity
+}
+
+// messageInFamily returns the message under which a problem is counted. A message can contain the value of forEach, so a
+// job takes the message that an earlier job of its definition had at the same place.
+func (c *collector) messageInFamily(at pos, d Diagnostic) string {
+	key := familyKey{at, c.familyOf[d.Job], d.Key, d.Severity}
+	if key.family == "" {
+		return d.Message
+	}
+	first, known := c.reported[key]
+	if !known {
+		c.reported[key] = d
+	}
+	if _, alreadySeen := c.seen[seenKey{d.File, d.Line, d.Column, d.Message, d.Severity}]; alreadySeen || !known || first.Job == d.Job {
+		return d.Message
+	}
+	return first.Message
 }
 
 // add records one problem at a position.
@@ -194,7 +221,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 	if d.Severity == Error {
 		c.errors++
 	}
-	key := seenKey{d.File, d.Line, d.Column, d.Message, d.Severity}
+	key := seenKey{d.File, d.Line, d.Column, c.messageInFamily(at, d), d.Severity}
 	if i, ok := c.seen[key]; ok {
 		if d.Job != "" && d.Job != c.list[i].Job {
 			c.list[i].More++

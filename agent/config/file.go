@@ -60,6 +60,7 @@ type rawJob struct {
 	sources  map[string]*node // the key "from" of each parameter that has one
 	sensor   bool             // the task has the type sensor
 	retain   int              // retainRuns of that DAG
+	family   *family          // the definition with forEach that the job comes from, or nil
 	job      *jobspec.Job     // set by build
 
 	inheritsNothing bool // an entry of the machine's crontabs does not get the agent's environment

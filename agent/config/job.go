@@ -44,6 +44,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.Version = b.own.src.bundle.Version
 	}
 	b.readKeys()
+	b.refuseSharedCheck()
 	b.pipes()
 	b.noteBackground()
 	b.replacedLists()

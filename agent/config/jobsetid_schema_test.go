@@ -18,6 +18,7 @@ var keyValues = map[string][]string{
 	"except":               {`"*-12-24"`, `"*-12-25"`},
 	"after":                {`["first"]`, `["second"]`},
 	"labels":               {`{"team": "a"}`, `{"team": "b"}`},
+	"forEach":              {`{"A": ["a"]}`, `{"A": ["b"]}`},
 	"uses":                 {`["db"]`, `["net"]`},
 	"timezone":             {`"Europe/Paris"`, `"Asia/Tokyo"`},
 	"env_file":             {`"A.env"`, `"B.env"`},

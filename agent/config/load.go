@@ -200,7 +200,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	if l.errors == l.ambiguous { // A file with other errors may have lost its jobs or its includes.
 		defaults.markUnused(l.decoder)
 	}
-	return jobs, all, crontabDefaults
+	return l.files.expandForEach(jobs), all, crontabDefaults
 }
 
 // samePath reports whether two paths are set and equal, apart from redundant separators.

@@ -49,6 +49,8 @@ func typeName(f *field) string {
 		return "mapping, or list of mappings"
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
 		return "list of " + typeName(f.elem) + "s"
+	case f.kind == freeMapKind && f.elem != nil && f.elem.kind == listKind:
+		return "mapping of lists"
 	case f.kind == freeMapKind && f.elem != nil:
 		return "mapping of " + strings.ReplaceAll(typeName(f.elem), " or ", "s or ") + "s"
 	case f.several != nil:

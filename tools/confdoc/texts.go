@@ -23,7 +23,7 @@ var parts = []part{
 	{title: "Jobs", path: "jobs", skip: map[string]string{
 		"onFailure.report": "See [reports](#reports)",
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
-	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `renamedFrom`, `command`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
+	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `forEach`, `renamedFrom`, `command`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, prefix: "report.", plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
 		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](receivers.md#templates-and-variables)."},
 	{title: "web", path: "web", prefix: "web."},
