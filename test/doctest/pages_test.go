@@ -54,7 +54,7 @@ func replaceText(blocks []block, from, to string) {
 
 func TestCertificates(t *testing.T) {
 	t.Parallel()
-	c := buildByHand(t, testcluster.Binary(t))
+	c := buildByHand(t)
 	oldCA := readFile(t, c.path(workstation, "tls/ca.pem"))
 	for _, b := range slices.DeleteFunc(readBlocks(t, "certificates.md"), setsUp) {
 		c.follow(workstation, b)
@@ -71,9 +71,9 @@ func TestCertificates(t *testing.T) {
 func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "it builds the previous release")
 	t.Parallel()
-	c := buildVoters(newMachines(t, testcluster.PreviousBinary(t), "web1", "web2"))
-	c.follow(workstation, readSection(t, "many-hosts.md", "2. Add the web servers")[:2]...)
-	c.awaitFiring()
+	setUp := slices.Concat(readClusterWithJobs(t), readSection(t, "many-hosts.md", "2. Add the web servers")[:2])
+	replaceText(setUp, version.Version, testcluster.PreviousVersion)
+	c := buildCluster(t, testcluster.PreviousBinary(t), setUp, "web1", "web2")
 	c.unpackArchive(workstation)
 	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")...)
 	c.awaitAgreement("gossip")
@@ -138,13 +138,13 @@ type cluster struct {
 func setsUp(b block) bool { return b.heading == "Set up the nodes" }
 
 // buildByHand follows the beginning of certificates.md.
-func buildByHand(t *testing.T, binary string) cluster {
-	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
+func buildByHand(t *testing.T) cluster {
+	return buildCluster(t, testcluster.Binary(t), slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
 }
 
-func buildCluster(t *testing.T, binary string, blocks []block) cluster {
+func buildCluster(t *testing.T, binary string, blocks []block, workers ...string) cluster {
 	testutil.LongCluster(t)
-	m := newMachines(t, binary)
+	m := newMachines(t, binary, workers...)
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", command: %q}]`, c.journal.Write()))
 	c.follow(workstation, blocks...)
