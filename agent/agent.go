@@ -115,7 +115,12 @@ func New(opts Options) (*Agent, error) {
 		base: b, seen: seen, leftover: left, formerPeers: peers, previous: previous, dataDirIsOptional: optional,
 		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1), peersLost: make(chan struct{}, 1),
 	}
-	if err := a.wire(cfg); err != nil {
+	if err = a.wire(cfg); err == nil {
+		if errs := a.checkNewRenames(cfg); len(errs) > 0 {
+			err = errs
+		}
+	}
+	if err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
 	}

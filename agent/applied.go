@@ -71,6 +71,7 @@ type applyAdapter struct {
 	peers    *peer.Client
 	view     func() *election.View
 	reload   func(context.Context, Trigger) error
+	loadNext func(config.Sources) (*config.Config, config.Diagnostics)
 }
 
 func (a applyAdapter) dependencies() apply.Config {
@@ -90,7 +91,7 @@ func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnost
 	}
 	s := a.reloadSources(a.members)
 	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
-	return config.Load(s)
+	return a.loadNext(s)
 }
 
 func (a applyAdapter) clusterID() string {

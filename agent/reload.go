@@ -144,7 +144,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
 	s := a.reloadSources(a.membership.roster)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
-	cfg, diags := config.Load(s)
+	cfg, diags := a.loadNext(s)
 	if diags.HasErrors() {
 		diags = append(diags, a.reloadHostSettings(ctx)...)
 		return diags, diags.Errors()
@@ -246,13 +246,13 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.archive.SetLimits(archive.Limits{MaxAge: cfg.History.MaxAge, MaxSize: cfg.History.MaxSize})
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.statsd.Apply(cfg.Telemetry)
-	a.alarms.Apply(alarmSettings(cfg))
-	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node(), Incomplete: cfg.Incomplete}
+	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node(), InCluster: cfg.Cluster != nil, Incomplete: cfg.Incomplete}
 	if c := cfg.Cluster; c != nil && c.ElectLeader {
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.history.ForgetRemovedJobs(history.JobNames{}) // A new job must not see the records of a namesake from long ago.
 	a.dispatcher.Apply(jobs)
+	a.alarms.Apply(alarmSettings(cfg)) // after the dispatcher, which resolves the names of renamed jobs
 	a.history.ForgetRemovedJobs(history.JobNames{Configured: jobNames(cfg), Complete: !cfg.Incomplete, Agreed: cfg.Cluster == nil})
 	a.readiness.Apply(jobsToCheck(cfg))
 	a.preflight.Apply(cfg.Jobs)

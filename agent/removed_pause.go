@@ -32,15 +32,15 @@ func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 	if pause.EntryID != "" {
 		return job.EntryID == pause.EntryID
 	}
-	return job.Name == old.Name || job.RenamedFrom == old.Name
+	return job.Name == old.Name
 }
 
-// withoutInherited drops the pauses that edited crontab entries have taken over. It must be called after the new jobs were
-// put into effect.
+// withoutInherited drops the pauses that renamed jobs and edited crontab entries have taken over. It must be called after
+// the new jobs were put into effect.
 func (r removedPauses) withoutInherited(db *history.DB) removedPauses {
 	return slices.DeleteFunc(r, func(pause history.Pause) bool {
 		unused, _ := db.Pause(pause.EntryID) // A pause without an entry is stored under the entry's ID.
-		return unused.EntryID != pause.EntryID
+		return unused.EntryID != pause.EntryID || db.Names().Present(pause.Job, 0) != pause.Job
 	})
 }
 
@@ -55,7 +55,7 @@ func (r removedPauses) warnings(now time.Time) (warnings config.Diagnostics) {
 		if !pause.Active(now) {
 			continue
 		}
-		change := "was removed or renamed"
+		change := "was removed, or renamed without renamedFrom"
 		if pause.EntryID != "" {
 			change = "was removed, or its command has changed"
 		}

@@ -101,7 +101,7 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 			return first.State == api.StepMissed && !first.Approval && slices.Contains(first.After, s.Name)
 		}
 		if s.State == api.StepSkipped && slices.ContainsFunc(firsts, continuesAfter) {
-			c.warnf("the round continues without %s: if that job was renamed, yacron2 runs shows its result under the old name", s.Name)
+			c.warnf("the round continues without %s: if that job was renamed without renamedFrom, yacron2 runs shows its result under the old name", s.Name)
 		}
 	}
 	if !risky || !c.interactive() {

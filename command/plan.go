@@ -153,13 +153,12 @@ type jobChange struct {
 	Dropped    api.Work      `json:"dropped,omitzero"`
 	Ends       jobMarks      `json:"ends,omitzero"`
 	Keeps      jobMarks      `json:"keeps,omitzero"`   // these pass to RenamedTo
-	Unless     string        `json:"unless,omitempty"` // describes an exception from Ends or Keeps
+	Unless     string        `json:"unless,omitempty"` // describes an exception from Ends
 
 	RenamedTo string `json:"renamed_to,omitempty"` // the job that names this removed job in renamedFrom
 	Resembles string `json:"resembles,omitempty"`  // a removed job of which this added job is probably the new name
 
-	inHCL      bool   // the added job is in an HCL file
-	formerName string // renamedFrom before the change
+	inHCL bool // the added job is in an HCL file
 }
 
 // The values of jobChange.Action.
@@ -190,6 +189,9 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 		return plan{}, failf("job %q is renamed from %q, which node %s still has in its own configuration", jobs[i].Job.Name, jobs[i].Job.RenamedFrom, current.Node).
 			withHint("remove the job from the host's configuration first")
 	}
+	if err := checkNewRenames(current, jobs); err != nil {
+		return plan{}, err
+	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
 	if p.Uncompared > 0 {
@@ -212,7 +214,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 		gone[d.Name] = d
 	}
 	chains := chainNames(jobs)
-	p.Moved = movesOf(current, chains)
+	p.Moved = movesOf(current, chains, jobs)
 	staying := map[string]bool{} // chains
 	for _, d := range jobs {
 		before, known := gone[d.Job.Name]

@@ -13,7 +13,7 @@ import (
 
 // This file finds the pauses, silences and problems that end when a plan removes the name of a job.
 
-// jobMarks are the pauses, silences and problems of a job. The agent stores them under the job's name.
+// jobMarks are the pauses, silences and problems of a job.
 type jobMarks struct {
 	Pauses   []api.Pause         `json:"pauses,omitempty"`
 	Silences []api.Silence       `json:"silences,omitempty"`
@@ -45,13 +45,14 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		if change == nil {
 			continue
 		}
-		marks := marksOf(&j, change.formerName, silences, planned)
-		switch {
-		case change.RenamedTo != "":
+		marks := marksOf(&j, silences, planned)
+		if change.RenamedTo != "" {
 			change.Keeps = marks
-		case change.Action == actionRemove:
+			continue
+		}
+		if change.Action == actionRemove {
 			change.Ends = marks.lostTo(added)
-		default:
+		} else {
 			change.Ends = marks.lostTo([]string{j.Name})
 		}
 		if j.Running && change.Action == actionRemove {
@@ -59,11 +60,11 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		}
 	}
 	if len(running) > 0 {
-		c.warnf("removing or renaming a job does not end its runs, and these jobs are running: %s", namesText(running, manyMembers))
+		c.warnf("removing a job does not end its runs, and these jobs are running: %s", namesText(running, manyMembers))
 	}
 }
 
-// vanishingJobs returns the changes that remove the name or the former name of a job, by name. A crontab entry is named
+// vanishingJobs returns the changes that remove the name of a job, by name. A crontab entry is named
 // after its line number, and its marks follow its command, so an entry vanishes if its file no longer contains the command.
 func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
 	crontabs := make(map[string]map[string]bool) // the commands in each file
@@ -85,18 +86,13 @@ func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) 
 		if change == nil {
 			continue
 		}
-		change.formerName = valueOf(d, keyRenamedFrom)
-		losesFormerName := change.formerName != "" && slices.ContainsFunc(change.Keys, func(k keyChange) bool { return k.Key == keyRenamedFrom })
 		commands, isEntry := crontabs[crontabOf(d.Name)]
 		switch {
 		case change.RenamedTo != "":
-			change.Unless = prefixed("it began under the name ", change.formerName)
 		case isEntry && commands[valueOf(d, "command")]:
 			continue
 		case isEntry:
 			change.Unless = "an edited line succeeds this crontab entry"
-		case losesFormerName:
-			change.Unless = "it began under the name " + d.Name
 		case change.Action != actionRemove:
 			continue
 		}
@@ -123,16 +119,9 @@ func valueOf(d api.Definition, key string) string {
 	return ""
 }
 
-// marksOf returns the marks of a job. formerName may be "".
-func marksOf(j *api.Job, formerName string, silences []api.Silence, planned []api.PlannedPeriod) jobMarks {
-	names := []string{j.Name}
-	if formerName != "" {
-		names = append(names, formerName)
-	}
-	matches := func(pattern string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return history.Match(pattern, name) })
-	}
-
+// marksOf returns the marks of a job.
+func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jobMarks {
+	matches := func(pattern string) bool { return history.Match(pattern, j.Name) }
 	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
 	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
 		m.Pauses = append(m.Pauses, *j.Paused)
@@ -143,7 +132,7 @@ func marksOf(j *api.Job, formerName string, silences []api.Silence, planned []ap
 		}
 	}
 	for _, p := range planned {
-		if slices.Contains(names, p.Job) || matches(p.Match) {
+		if p.Job == j.Name || matches(p.Match) {
 			m.Planned = append(m.Planned, p)
 		}
 	}

@@ -22,11 +22,16 @@ func chainNames(jobs []config.Definition) map[string]string {
 	return jobspec.ChainNames(each(jobs, func(d config.Definition) *jobspec.Job { return d.Job }))
 }
 
-// movesOf returns the current jobs that chains puts into another chain, by name.
-func movesOf(current *api.Definitions, chains map[string]string) (moves []jobMove) {
+// movesOf returns the current jobs that chains puts into another chain, by name. A chain whose first job is renamed
+// stays the same chain.
+func movesOf(current *api.Definitions, chains map[string]string, jobs []config.Definition) (moves []jobMove) {
+	formerName := make(map[string]string)
+	for _, d := range jobs {
+		formerName[d.Job.Name] = d.Job.RenamedFrom
+	}
 	for _, d := range current.Jobs {
 		next, stays := chains[d.Name]
-		if stays && next != d.Chain && !slices.Contains(current.HostJobs, d.Chain) { // the files lack the host's jobs
+		if stays && next != d.Chain && formerName[next] != d.Chain && !slices.Contains(current.HostJobs, d.Chain) { // the files lack the host's jobs
 			moves = append(moves, jobMove{Name: d.Name, From: d.Chain, To: next, Dropped: d.Work})
 		}
 	}

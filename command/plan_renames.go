@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -11,6 +12,18 @@ import (
 // keyRenamedFrom is the key of a job that names its predecessor.
 const keyRenamedFrom = "renamedFrom"
 
+// checkNewRenames returns an error if the agent would refuse a rename.
+func checkNewRenames(current *api.Definitions, next []config.Definition) error {
+	for _, d := range next {
+		isFormer := func(job api.Definition) bool { return job.Name == d.Job.RenamedFrom }
+		if config.RenameMovesFirings(d.Job) && slices.ContainsFunc(current.Jobs, isFormer) {
+			problem := d.MovedFirings()
+			return failf("%s: job %q: %s", problem.Position(), problem.Job, problem.Message).withHint("%s", problem.Hint)
+		}
+	}
+	return nil
+}
+
 // addRenames links each removed job to the job that names it in renamedFrom. For the other removed jobs, it suggests
 // that key if exactly one of them is equal to exactly one added job.
 func (p *plan) addRenames(current *api.Definitions, next []config.Definition) {
@@ -19,7 +32,7 @@ func (p *plan) addRenames(current *api.Definitions, next []config.Definition) {
 		change, former := p.changeOf(d.Job.Name), p.changeOf(d.Job.RenamedFrom)
 		switch {
 		case former != nil:
-			former.RenamedTo = d.Job.Name
+			former.RenamedTo, former.Dropped = d.Job.Name, api.Work{}
 		case change != nil && change.Action == actionAdd && d.Job.Entry == nil: // a crontab cannot have the key
 			signature := jobSignature(each(d.Settings, func(s config.Setting) api.DefinedValue { return api.DefinedValue{Key: s.Key, Text: s.Text} }))
 			added[signature] = append(added[signature], change)
@@ -56,8 +69,8 @@ func jobSignature(values []api.DefinedValue) string {
 // printRename says what a renamed job keeps, or suggests renamedFrom.
 func printRename(e Env, j jobChange) {
 	if j.RenamedTo != "" {
-		e.printf("    is renamed to %s, which\n    KEEPS its runs and their output\n", plain(j.RenamedTo))
-		printMarks(e, "KEEPS", j.Keeps, j.Unless)
+		e.printf("    is renamed to %s, which\n    KEEPS its runs, their output and its pending work\n", plain(j.RenamedTo))
+		printMarks(e, "KEEPS", j.Keeps, "")
 	}
 	if j.Resembles == "" {
 		return
@@ -66,5 +79,5 @@ func printRename(e Env, j jobChange) {
 	if j.inHCL {
 		key = fmt.Sprintf("renamed_from = %q", j.Resembles)
 	}
-	e.printf("    If this job replaces %s, add %s to keep its runs, pauses and silences.\n", plain(j.Resembles), key)
+	e.printf("    If this job replaces %s, add %s to keep its runs, pending work, pauses and silences.\n", plain(j.Resembles), key)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// This file shows the runs that continue after their jobs were renamed or removed.
+// This file shows the runs that continue after their jobs were removed.
 
 // removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
 func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) bool) []api.RemovedRun {

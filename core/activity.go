@@ -28,7 +28,7 @@ func (a *activity) isHeldUpByPastFiring() bool { return a.isRunning() && a.runsP
 func (a *activity) isBusy() bool { return a.isRunning() || a.retryWaits }
 
 // activityOf returns the activity of a job.
-func (p *planner) activityOf(job string) *activity {
+func (p *planner) activityOf(job JobID) *activity {
 	a := &activity{runsElsewhere: p.conflictsOutsideState(job), runsPastFiring: p.runsPastFiringOutside(job)}
 	for i := range p.state.Rounds {
 		r := &p.state.Rounds[i]
@@ -56,7 +56,7 @@ func (p *planner) activityOf(job string) *activity {
 
 // conflictsOutsideState reports whether the job has a run that this state does not track, and that blocks a
 // new start under the job's concurrency policy.
-func (p *planner) conflictsOutsideState(job string) bool {
+func (p *planner) conflictsOutsideState(job JobID) bool {
 	j := p.chain.job(job)
 	switch {
 	case j == nil || j.Concurrency == Allow:
@@ -67,8 +67,7 @@ func (p *planner) conflictsOutsideState(job string) bool {
 	// With Replace, starting the job cancels any untracked runs on the same node. A scheduled run that another
 	// node started during a partition is ignored: it may be designed to run until it is replaced, and would
 	// then block the job forever.
-	facts := p.in.Facts[job]
-	return p.chain.lane() == Shared && facts.hasUnsharedManualRun() || facts.nodeWithFormerName() != ""
+	return p.chain.lane() == Shared && p.in.Facts[job].hasUnsharedManualRun()
 }
 
 // presenceOf returns the presence of the holder of granted work.

@@ -32,7 +32,7 @@ const assignmentsKept = 6
 const noChain = "\x00slots"
 
 // assignmentKey returns the key of the state that stores the assignments of a job in a chain.
-func assignmentKey(chain, job string) string { return LaneOf(chain).Key(job) }
+func assignmentKey(chain string, job JobID) string { return LaneOf(chain).Key(job) }
 
 // assign assigns a firing to a chain, unless the firing belongs to a different chain. It reports whether the
 // firing now belongs to the given chain. Neighbouring assignments to the same chain are merged, including the
@@ -119,32 +119,34 @@ const (
 
 // assignment returns whether the candidate's firing is assigned to this chain. Retries and repeats that a user
 // requested need no assignment.
-func (c *candidate) assignment() assignmentStatus {
+func (c *candidate) assignment() (status assignmentStatus, requests []Run) {
 	w := c.work
 	switch {
 	case c.ranInAnotherState():
-		return assignedElsewhere
+		return assignedElsewhere, nil
 	case w.isScheduledFirstAttempt() || w.Kind == Backfilled:
 		return c.assignmentOf(w.Job, c.round.Firing)
 	}
-	return assignedHere
+	return assignedHere, nil
 }
 
-// assignmentOf returns whether a firing of a job belongs to this chain.
-func (p *planner) assignmentOf(job string, firing Time) assignmentStatus {
-	assigned, known := p.in.AssignedFirings[Mark{job, firing}]
-	if job == p.chain.name() {
-		assigned, known = p.assignToOwnChain(firing), true
+// assignmentOf returns whether a firing of a job belongs to this chain. If that is unknown, it also returns the requests
+// that ask for the firing.
+func (p *planner) assignmentOf(job JobID, firing Time) (status assignmentStatus, requests []Run) {
+	for _, assigner := range p.chain.assignersOf(job) {
+		assigned, known := p.in.AssignedFirings[Mark{assigner, firing}]
+		if assigner == p.chain.name() {
+			assigned, known = p.assignToOwnChain(firing), true
+		}
+		switch {
+		case !known:
+			requests = append(requests, Run{Chain: p.chain.Key, Job: assigner, Firing: firing})
+		case !assigned:
+			return assignedElsewhere, nil
+		}
 	}
-	switch {
-	case !known:
-		return assignmentUnknown
-	case assigned:
-		return assignedHere
+	if len(requests) > 0 {
+		return assignmentUnknown, requests
 	}
-	return assignedElsewhere
-}
-
-func (p *planner) assignmentRequest(job string, firing Time) Run {
-	return Run{Chain: p.chain.Key, Job: job, Firing: firing}
+	return assignedHere, nil
 }

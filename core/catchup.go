@@ -76,5 +76,5 @@ func (c *candidate) newerFiringWasDue() bool {
 	if newest <= max(c.round.Firing, progress.Since) {
 		return false
 	}
-	return !c.isPaused(c.job.Name, newest) && !c.in.Agent.ClockJump.Has(newest)
+	return !c.isPaused(c.job.ID, newest) && !c.in.Agent.ClockJump.Has(newest)
 }

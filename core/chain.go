@@ -8,7 +8,7 @@ import (
 // Chain is a job with a schedule and all steps after it, as this node has loaded them. It must not change once it
 // is in use.
 type Chain struct {
-	// Key names the state of the chain. It consists of a Lane and the alphabetically first name among the
+	// Key names the state of the chain. It consists of a Lane and the alphabetically first ID among the
 	// first jobs.
 	Key string
 	// Jobs lists the first jobs and then the steps, in dependency order. It is empty for a removed chain.
@@ -48,7 +48,7 @@ type Chain struct {
 	// MaxWaiting is the maximum number of waiting firings per job. It is positive.
 	MaxWaiting int
 
-	index map[string]int // positions in Jobs by name; built only for long chains
+	index map[JobID]int // positions in Jobs; built only for long chains
 }
 
 // MaxWork limits the number of rounds waiting for a step multiplied by the number of jobs per round, so that a
@@ -56,7 +56,7 @@ type Chain struct {
 const MaxWork = 10_000
 
 // name returns the job after which the state of the chain is named.
-func (c *Chain) name() string { return Name(c.Key) }
+func (c *Chain) name() JobID { return JobOf(c.Key) }
 
 func (c *Chain) lane() Lane      { return LaneOf(c.Key) }
 func (c *Chain) isRemoved() bool { return len(c.Jobs) == 0 }
@@ -67,16 +67,16 @@ func (c *Chain) buildIndex() {
 	if len(c.Jobs) <= searchedQuickly {
 		return
 	}
-	c.index = make(map[string]int, len(c.Jobs))
+	c.index = make(map[JobID]int, len(c.Jobs))
 	for i, j := range c.Jobs {
-		c.index[j.Name] = i
+		c.index[j.ID] = i
 	}
 }
 
 // position returns the index of a job in Jobs, or -1.
-func (c *Chain) position(name string) int {
+func (c *Chain) position(name JobID) int {
 	if c.index == nil {
-		return slices.IndexFunc(c.Jobs, func(j *Job) bool { return j.Name == name })
+		return slices.IndexFunc(c.Jobs, func(j *Job) bool { return j.ID == name })
 	}
 	if i, ok := c.index[name]; ok {
 		return i
@@ -85,7 +85,7 @@ func (c *Chain) position(name string) int {
 }
 
 // job returns a job of the chain, or nil.
-func (c *Chain) job(name string) *Job {
+func (c *Chain) job(name JobID) *Job {
 	if i := c.position(name); i >= 0 {
 		return c.Jobs[i]
 	}
@@ -93,7 +93,7 @@ func (c *Chain) job(name string) *Job {
 }
 
 // work is like Round.Of. It avoids the search if the round lists its jobs in the same order as the chain.
-func (c *Chain) work(r *Round, job string) *Work {
+func (c *Chain) work(r *Round, job JobID) *Work {
 	if i := c.position(job); i >= 0 && i < len(r.Work) && r.Work[i].Job == job {
 		return &r.Work[i]
 	}
@@ -156,7 +156,7 @@ func (c *Chain) backlogPolicy() *Job {
 	jobs := c.enabledFirstJobs()
 	switch {
 	case len(c.firstJobs()) == 0:
-		return &Job{Name: c.name()}
+		return &Job{ID: c.name()}
 	case len(jobs) == 0:
 		return c.Jobs[0]
 	case len(jobs) == 1:
@@ -182,10 +182,10 @@ func (c *Chain) backlogPolicy() *Job {
 	return &policy
 }
 
-func (c *Chain) jobNames() []string {
-	names := make([]string, len(c.Jobs))
+func (c *Chain) jobIDs() []JobID {
+	names := make([]JobID, len(c.Jobs))
 	for i, j := range c.Jobs {
-		names[i] = j.Name
+		names[i] = j.ID
 	}
 	return names
 }

@@ -1,8 +1,10 @@
 package core
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 )
 
 // This file defines the stored format of states. The format is the same as in version 0.3.0, which
@@ -76,14 +78,14 @@ func decodeQueue(data []byte) (Queue, error) {
 
 func newWriter(key string) coder {
 	const enoughForMost = 128
-	return coder{key: key, job: Name(key), data: append(make([]byte, 0, enoughForMost), format)}
+	return coder{key: key, job: string(JobOf(key)), data: append(make([]byte, 0, enoughForMost), format)}
 }
 
 // written returns the encoded bytes without spare capacity, because they stay in memory for a long time.
 func (c *coder) written() []byte { return slices.Clone(c.data) }
 
 func newReader(key string, data []byte) coder {
-	return coder{key: key, job: Name(key), data: data[1:], reading: true, failed: data[0] != format}
+	return coder{key: key, job: string(JobOf(key)), data: data[1:], reading: true, failed: data[0] != format}
 }
 
 func (c *coder) readAll() bool { return !c.failed && len(c.data) == 0 }
@@ -109,7 +111,7 @@ func (c *coder) optionalSections(s *State) {
 	if s.Progress.Decided != 0 {
 		usualAssignments = Assignments{{Span{1, s.Progress.Decided}, c.key}}
 	}
-	hasAssignments := !c.reading && !slices.Equal(s.Assignments, usualAssignments)
+	hasAssignments := !c.reading && (s.Naming != Naming{} || !slices.Equal(s.Assignments, usualAssignments))
 	needsFifth := hasAssignments || s.Clocks.hasRewindData()
 	needsFourth := needsFifth || len(s.Membership.Left) > 0 || s.Clocks.GapIsIdle
 	needsThird := needsFourth || len(s.Backlog.Schedule)+len(s.LastFailure)+len(s.QueuePosition) > 0
@@ -117,7 +119,7 @@ func (c *coder) optionalSections(s *State) {
 	needsFirst := needsSecond || len(s.Membership.FirstJobs) > 0
 
 	if c.optional(needsFirst) {
-		list(c, &s.Membership.FirstJobs, c.name)
+		list(c, &s.Membership.FirstJobs, c.jobID)
 	}
 	if c.optional(needsSecond) {
 		list(c, &s.Membership.Joined, c.mark)
@@ -135,7 +137,7 @@ func (c *coder) optionalSections(s *State) {
 		c.rewindData(&s.Clocks, &hasAssignments)
 	}
 	if hasAssignments {
-		list(c, &s.Assignments, c.assignment)
+		c.assignments(s)
 	} else if c.reading {
 		s.Assignments = slices.Clone(usualAssignments)
 	}
@@ -166,7 +168,7 @@ func (c *coder) round(r *Round) {
 
 func (c *coder) work(w *Work) {
 	packed := w.pack()
-	c.name(&w.Job)
+	c.jobID(&w.Job)
 	number(c, &w.Request)
 	number(c, &w.Attempt)
 	number(c, &w.RetryDelays)
@@ -258,6 +260,28 @@ func (c *coder) receipt(r *Receipt) {
 	c.times(&r.At, &r.RequestedAt)
 }
 
+// namingPrefix begins the text of an assignment that holds a Naming as JSON.
+const namingPrefix = "\x00naming "
+
+// assignments reads or writes the assignments, together with the naming. The format has no place for a naming, so it is
+// stored as a first assignment that covers no firing. Version 0.10 keeps that assignment.
+func (c *coder) assignments(s *State) {
+	stored := s.Assignments
+	if s.Naming != (Naming{}) {
+		text, _ := json.Marshal(s.Naming) // cannot fail for numbers and text
+		stored = slices.Concat(Assignments{{Chain: namingPrefix + string(text)}}, stored)
+	}
+	list(c, &stored, c.assignment)
+	if !c.reading || len(stored) == 0 {
+		return
+	}
+	s.Assignments = stored
+	if text, isNaming := strings.CutPrefix(stored[0].Chain, namingPrefix); isNaming {
+		s.Assignments = stored[1:]
+		c.failed = c.failed || json.Unmarshal([]byte(text), &s.Naming) != nil
+	}
+}
+
 func (c *coder) assignment(a *Assignment) {
 	c.span(&a.Span)
 	c.text(&a.Chain, c.key)
@@ -273,7 +297,7 @@ func (c *coder) ticket(t *Ticket) {
 
 func (c *coder) run(r *Run) {
 	c.text(&r.Chain, c.key)
-	c.name(&r.Job)
+	c.jobID(&r.Job)
 	c.times(&r.Firing)
 	number(c, &r.Request)
 	number(c, &r.Attempt)
@@ -282,6 +306,6 @@ func (c *coder) run(r *Run) {
 func (c *coder) span(s *Span) { c.times(&s.First, &s.Last) }
 
 func (c *coder) mark(m *Mark) {
-	c.name(&m.Job)
+	c.jobID(&m.Job)
 	c.times(&m.At)
 }

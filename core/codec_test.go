@@ -32,11 +32,11 @@ func TestFormatIsThatOfTheRelease(t *testing.T) {
 			{Job: "c", Attempt: 2, Phase: Ended, Kind: Requested, Request: 11, RetryDelays: 15, Holder: 13, Token: 14000, WasGranted: true,
 				Result: Lost, Cause: NoTrace, EndedAt: 16},
 			{Job: "d", Attempt: 1, Phase: Settled, Kind: Repeated, Request: 11, WasGranted: true, Result: Succeeded},
-			{Job: "e", Attempt: 1, Kind: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]string{"c", "d"})},
+			{Job: "e", Attempt: 1, Kind: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]JobID{"c", "d"})},
 		}}},
 		Outbox: Outbox{{Run: Run{"key", "b", 17, 18, 3}, First: 19, Count: 20, RequestedAt: 21, Ended: 22, Result: Blocked, Cause: JobMissing, Holder: 23, Final: true}},
 		Token:  24, Receipts: []Receipt{{25, 26, 27}}, NeverStarted: Spans{{28, 29}}, LastFailure: Marks{{"b", 30}}, QueuePosition: Marks{{"c", 31}},
-		Membership:  Membership{FirstJobs: []string{"b", "key"}, Joined: Marks{{"b", 32}}, Left: Marks{{"f", 33}}},
+		Membership:  Membership{FirstJobs: []JobID{"b", "key"}, Joined: Marks{{"b", 32}}, Left: Marks{{"f", 33}}},
 		Assignments: Assignments{{Span{34, 35}, noChain}},
 		Fence:       Fence{UpTo: 36, Lifted: 37},
 		Clocks: ClockRepair{Gap: Span{38, 39}, GapIsIdle: true, DecidedEarly: Spans{{40, 41}}, Rewinds: []Position{{42, 43}},
@@ -58,7 +58,7 @@ func TestRenamedFieldsKeepTheirJSONNames(t *testing.T) {
 
 	var request Request
 	require.NoError(t, json.Unmarshal([]byte(`{"EndedAsked": {"j": 2}, "Once": true, "Passed": true}`), &request))
-	assert.Equal(t, Request{EndedRequestedAt: map[string]Time{"j": 2}, NoRetry: true, PassedOver: true}, request, "request")
+	assert.Equal(t, Request{EndedRequestedAt: map[JobID]Time{"j": 2}, NoRetry: true, PassedOver: true}, request, "request")
 }
 
 func TestStatesSurviveEncoding(t *testing.T) {
@@ -66,6 +66,7 @@ func TestStatesSurviveEncoding(t *testing.T) {
 	name := rapid.SampledFrom([]string{"key", "other", "ü\x00"})
 	states := rapid.MakeCustom[State](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
 		reflect.TypeFor[Time](): instant.AsAny(), reflect.TypeFor[string](): name.AsAny(),
+		reflect.TypeFor[JobID](): rapid.Map(name, func(s string) JobID { return JobID(s) }).AsAny(),
 	}})
 	rapid.Check(t, func(t *rapid.T) {
 		s := states.Draw(t, "state")
@@ -126,9 +127,9 @@ func TestTenThousandHeldJobsFitIntoALease(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	var states []byte
 	for i := range 10_000 {
-		c := hourly(fmt.Sprint("job-", i), uint64(random.Uint32()))
+		c := hourly(JobID(fmt.Sprint("job-", i)), uint64(random.Uint32()))
 		in := owner(hour)
-		in.Roles[c.Key] = Owner
+		in.Roles[JobID(c.Key)] = Owner
 		first := Plan(c, State{}, in)
 		ended := first.Starts[0].Entry
 		ended.Result, in.Now = Succeeded, 2*hour

@@ -122,8 +122,10 @@ func (c *coder) flags(flags ...*bool) {
 	}
 }
 
-// name reads or writes the name of a job.
+// name reads or writes the name of a limit.
 func (c *coder) name(s *string) { c.text(s, c.job) }
+
+func (c *coder) jobID(id *JobID) { c.name((*string)(id)) }
 
 // text reads or writes a string. A string equal to usual is encoded as 0, and a repeated string as 2*index+1.
 // A new string is encoded as 2*length, followed by its bytes.

@@ -47,6 +47,7 @@
 //	past_firing.go                                       how a backfill and the current firings take turns
 //	slots.go, loop_slots.go, loop_node_slots.go          shared limits, and the limits of each node
 //	timetable_change.go, membership.go, assign.go        reloads
+//	naming.go, names.go                                  renames
 //	fallback*.go                                         PreferLeader without a majority
 //	fence.go, lost_state.go, clocks.go                   lost data and wrong clocks
 //	codec.go, coder.go                                   the stored format
@@ -107,8 +108,8 @@
 //     from running again, so the only effect is a less precise record.
 //   - Firings that ran while their job was not part of this state. The state does not need an outcome for such a
 //     firing. If the record of the run arrives late, the firing gets an outcome anyway, in addition to that record.
-//   - Runs in progress that the state does not show, such as runs under a former name of the job. If the record of such
-//     a run arrives late, one new run may overlap with it, even if the job's concurrency policy is Forbid.
+//   - Runs in progress that the state does not show, such as runs from before the job moved to a different chain. If the
+//     record of such a run arrives late, one new run may overlap with it, even if the job's concurrency policy is Forbid.
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
 //   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running. The
 //     same applies to the [Release] of a grant that such a holder has not used.
@@ -126,6 +127,7 @@
 //
 //   - Firing: an instant at which a job is due.
 //   - Chain: a job with a schedule and all steps after it. A job without steps is a chain of one.
+//   - ID: the identity of a job, which a rename does not change. Naming: a stored link from a name to an ID.
 //   - First job: a job that starts its chain on a schedule. Step: a job with "after".
 //   - Source: an earlier job from which a step receives values.
 //   - Timetable: a schedule with its checksum.

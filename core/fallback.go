@@ -95,7 +95,7 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 
 // End moves the future firings of the named chain back to the shared lane, together with the delayed firings that
 // have not started yet. If both lanes kept such firings, they could repeat them or violate Forbid.
-func (f *Fallback) End(l *Loop, name string) {
+func (f *Fallback) End(l *Loop, name JobID) {
 	f.Close(l, name)
 	if oldest := l.State(Alone.Key(name)).oldestDelayed(); oldest > f.from {
 		f.until = oldest - 1
@@ -103,7 +103,7 @@ func (f *Fallback) End(l *Loop, name string) {
 }
 
 // Close is like End for an agent that is stopping. The delayed firings stay in the Alone lane.
-func (f *Fallback) Close(l *Loop, name string) {
+func (f *Fallback) Close(l *Loop, name JobID) {
 	f.from = f.since(l, name)
 	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
 	f.active = false
@@ -111,7 +111,7 @@ func (f *Fallback) Close(l *Loop, name string) {
 
 // since returns the time after which the Alone lane has decided all firings. This can be later than f.from,
 // because a new state begins after the newest run in the history.
-func (f Fallback) since(l *Loop, name string) Time {
+func (f Fallback) since(l *Loop, name JobID) Time {
 	if !f.active {
 		return f.from
 	}
@@ -128,7 +128,7 @@ func (f Fallback) AloneSince(l *Loop, s Start) Time {
 	if s.Request != 0 || j == nil || j.isStep() {
 		return s.Firing - 1
 	}
-	return min(max(f.since(l, Name(s.Chain)), l.agent.ClockJump.Last), s.Firing-1)
+	return min(max(f.since(l, JobOf(s.Chain)), l.agent.ClockJump.Last), s.Firing-1)
 }
 
 // decided returns the firings that the Alone lane has handled and that the shared state must therefore ignore.

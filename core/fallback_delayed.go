@@ -103,7 +103,7 @@ func (p *planner) returnDelayedFirings() {
 
 // HasDelayedFirings reports whether a firing of the named chain is waiting in the Alone lane for the end of a local run.
 // A firing that waits for anything else, such as the end of a pause, does not count.
-func (l *Loop) HasDelayedFirings(name string) bool {
+func (l *Loop) HasDelayedFirings(name JobID) bool {
 	t := l.chains[Alone.Key(name)]
 	if t == nil {
 		return false
@@ -122,5 +122,5 @@ func (l *Loop) HasDelayedFirings(name string) bool {
 
 // mayStartNext reports whether the job is running on this node, and the firing is still within its deadline.
 func (l *Loop) mayStartNext(j *Job, firing Time) bool {
-	return l.clock.Wall <= firing+j.Deadline && l.cluster.Facts(Alone, j.Name).RunsHere
+	return l.clock.Wall <= firing+j.Deadline && l.cluster.Facts(Alone, j.ID).RunsHere
 }

@@ -112,7 +112,7 @@ func newestAloneAttempt(records []Record, round *Round, w *Work) (newest *Record
 }
 
 // borrowed returns the retries that the Alone lane has borrowed from the named chain.
-func (l *Loop) borrowed(name string) map[Mark]bool {
+func (l *Loop) borrowed(name JobID) map[Mark]bool {
 	if t := l.chains[Alone.Key(name)]; t != nil {
 		return t.borrowed
 	}

@@ -24,7 +24,7 @@ type pass struct {
 // grants the work that is ready.
 func (p *planner) decideWaitingWork() pass {
 	var result pass
-	activities := make(map[string]*activity)
+	activities := make(map[JobID]*activity)
 	c := &candidate{planner: p}
 	for r, w := range p.state.Rounds.all() {
 		if w.Phase != Waiting {
@@ -70,15 +70,13 @@ func (c *candidate) decide(result *pass) {
 
 	// The work is ready. It may still need an assignment and slots, each of which requires a write to a
 	// different state.
-	assignment := c.assignment()
+	assignment, requests := c.assignment()
 	if assignment == assignedElsewhere {
 		w.end(Skipped, Changed)
 		result.endedWork = true
 		return
 	}
-	if assignment == assignmentUnknown {
-		result.assignmentRequests = append(result.assignmentRequests, c.assignmentRequest(w.Job, c.round.Firing))
-	}
+	result.assignmentRequests = append(result.assignmentRequests, requests...)
 	run := c.chain.run(c.round, w)
 	if assignment == assignmentUnknown || c.lacksSlots(run, c.job) {
 		if c.job.Concurrency == Allow || !c.isPastFiring() {

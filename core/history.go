@@ -16,10 +16,6 @@ type JobFacts struct {
 	Ended, Running []Record
 	// Kept lists further records of a source, in any order. They belong to open rounds, but may no longer be recent.
 	Kept []Record
-	// FormerName lists the runs in progress under the name that the job had before a rename.
-	FormerName []Record
-	// EndedUnderFormerName is like Ended for that name. It counts only for OnlyIfLastSucceeded.
-	EndedUnderFormerName []Record
 	// Releases lists the job's recent releases. It must include those of this node from the moment that Ready returns them.
 	Releases []Release
 	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
@@ -117,16 +113,6 @@ func (f JobFacts) NodeWithUnseenRun(lane Lane) string {
 			return r.Node
 		}
 	}
-	return f.nodeWithFormerName()
-}
-
-// nodeWithFormerName returns another node that is alive and runs the job under its former name, or "".
-func (f JobFacts) nodeWithFormerName() string {
-	for _, r := range f.FormerName {
-		if r.Contact != NoContact {
-			return r.Node
-		}
-	}
 	return ""
 }
 
@@ -143,7 +129,7 @@ func (f JobFacts) hasUnsharedManualRun() bool {
 
 // firingsWithRuns returns the firings for which any of the given jobs has run. It omits records that cover a
 // whole period; see periodsDecidedInOtherLanes.
-func (p *planner) firingsWithRuns(jobs ...string) (firings []Time) {
+func (p *planner) firingsWithRuns(jobs ...JobID) (firings []Time) {
 	for _, job := range jobs {
 		for r := range p.in.Facts[job].all {
 			if r.Firing != 0 && !r.standsFor().isPeriod() {
@@ -166,7 +152,7 @@ func (f JobFacts) hasRun(firing Time) bool {
 
 // periodsDecidedInOtherLanes returns the periods in which all firings of the given jobs were decided in
 // another lane, by this node or by others.
-func (p *planner) periodsDecidedInOtherLanes(jobs ...string) []Span {
+func (p *planner) periodsDecidedInOtherLanes(jobs ...JobID) []Span {
 	periods := slices.Clone(p.in.OtherLanes.Decided)
 	for _, job := range jobs {
 		for r := range p.in.Facts[job].all {
@@ -179,7 +165,7 @@ func (p *planner) periodsDecidedInOtherLanes(jobs ...string) []Span {
 }
 
 // knownDecisions combines the results of firingsWithRuns and periodsDecidedInOtherLanes.
-func (p *planner) knownDecisions(jobs ...string) []Span {
+func (p *planner) knownDecisions(jobs ...JobID) []Span {
 	known := p.periodsDecidedInOtherLanes(jobs...)
 	for _, firing := range p.firingsWithRuns(jobs...) {
 		known = append(known, Span{firing, firing})
@@ -189,7 +175,7 @@ func (p *planner) knownDecisions(jobs ...string) []Span {
 
 // newerFiringRanInOtherLane reports whether the history shows that a later firing of the job ran in a
 // different lane.
-func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
+func (p *planner) newerFiringRanInOtherLane(job JobID, firing Time) bool {
 	for r := range p.in.Facts[job].all {
 		ranAlone := p.chain.lane() == Shared && r.AloneSince != 0 && !r.Manual
 		if r.Firing > firing && (ranAlone || p.chain.Timetable.isNever()) {
@@ -218,7 +204,7 @@ func (p *planner) recordedEnd(round *Round, w *Work) Record {
 // retryResolvedAt returns when a manual run in another lane last made a firing's retry unnecessary, or 0.
 // Repeating the firing makes the retry unnecessary. For a job without steps, so does a successful manual run
 // that is not tied to a firing.
-func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
+func (p *planner) retryResolvedAt(job JobID, firing Time) (at Time) {
 	facts := p.in.Facts[job]
 	// The timetable Never can mean that the chain has moved to a different lane, which now receives its
 	// requests. It can also mean that the chain has no schedule. That case is harmless, because this state has

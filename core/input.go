@@ -9,9 +9,9 @@ type Input struct {
 	// The following fields describe the cluster and the history. They may be out of date.
 
 	// Roles holds this node's role for each job in the chain or in an open round.
-	Roles map[string]Role
+	Roles map[JobID]Role
 	// Alternates holds an entry for each job whose waiting retry may move to a different node.
-	Alternates map[string]Alternates
+	Alternates map[JobID]Alternates
 	// Presence says whether each holder in the state is alive, silent or gone.
 	Presence map[Holder]Presence
 	// Absence holds the confirmed absence of the holders whose runs have a ContactLimit.
@@ -21,7 +21,7 @@ type Input struct {
 	// LeaseToken is the fencing token of a lease. If it is 0, tokens are derived from the firing times.
 	LeaseToken uint64
 	// Facts holds the pauses and records of each job that may start in this plan.
-	Facts map[string]JobFacts
+	Facts map[JobID]JobFacts
 	// OtherLanes holds what this node has seen of the chain in its other lanes.
 	OtherLanes OtherLanes
 
@@ -50,6 +50,8 @@ type Input struct {
 	// JobIsInOtherChain is set if the job that this state is named after belongs to a different chain. The
 	// state must then be kept for its assignments.
 	JobIsInOtherChain bool
+	// Naming is the naming that this state should store, or zero. The state is then kept too.
+	Naming Naming
 }
 
 // Agent describes the agent that plans.

@@ -2,17 +2,19 @@ package core
 
 // Job holds the settings of a job that decisions depend on.
 type Job struct {
-	Name     string
+	ID       JobID
 	Disabled bool // on all nodes
 	Unable   bool // this node can't run it, for example because its account is missing
+	// NamingKey is set for a renamed job in the shared lane. It is the Naming.Key of the present name; see previous.go.
+	NamingKey JobID
 
-	After        []string // the jobs that must end before this step
-	AllDone      bool     // the step runs even if the jobs in After fail
-	Approval     bool     // the step waits for a user's approval and runs no process
-	SkipOnReject bool     // a rejected approval counts as skipped, not as failed
+	After        []JobID // the jobs that must end before this step
+	AllDone      bool    // the step runs even if the jobs in After fail
+	Approval     bool    // the step waits for a user's approval and runs no process
+	SkipOnReject bool    // a rejected approval counts as skipped, not as failed
 
-	Sources       []string // the earlier jobs from which the step receives values
-	IsSource      bool     // a later step receives values from this job
+	Sources       []JobID // the earlier jobs from which the step receives values
+	IsSource      bool    // a later step receives values from this job
 	HasParameters bool
 
 	Concurrency         Concurrency
@@ -60,7 +62,7 @@ func (j *Job) contactLimit() ContactLimit {
 }
 
 // sources returns nil for a removed job, for which j is nil.
-func (j *Job) sources() []string {
+func (j *Job) sources() []JobID {
 	if j == nil {
 		return nil
 	}

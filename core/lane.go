@@ -19,7 +19,7 @@ const (
 )
 
 // Key returns the key of the state that is named after a job.
-func (l Lane) Key(job string) string { return string(l) + job }
+func (l Lane) Key(job JobID) string { return string(l) + string(job) }
 
 // LaneOf returns the lane of a key.
 func LaneOf(key string) Lane {
@@ -30,5 +30,7 @@ func LaneOf(key string) Lane {
 	return Shared
 }
 
-// Name returns the job after which a key is named.
-func Name(key string) string { return strings.TrimLeftFunc(key, func(r rune) bool { return r < ' ' }) }
+// JobOf returns the job after which a key is named.
+func JobOf(key string) JobID {
+	return JobID(strings.TrimLeftFunc(key, func(r rune) bool { return r < ' ' }))
+}

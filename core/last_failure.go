@@ -6,7 +6,7 @@ package core
 
 // isHaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting.
 func (p *planner) isHaltedByFailure(j *Job) bool {
-	return p.in.Facts[j.Name].HaltedByFailure(j, p.state.LastFailure.Of(j.Name), p.in.Now)
+	return p.in.Facts[j.ID].HaltedByFailure(j, p.state.LastFailure.Of(j.ID), p.in.Now)
 }
 
 // HaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting. lastFailure is the job's
@@ -16,9 +16,6 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 		return false
 	}
 	last := lastTellingRun(f.Ended, j)
-	if last == nil {
-		last = lastTellingRun(f.EndedUnderFormerName, j)
-	}
 	switch {
 	case last == nil:
 		return lastFailure != 0

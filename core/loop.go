@@ -29,8 +29,9 @@ type Loop struct {
 	wake       Time // the earliest trackedKey.wake
 	retryAt    Time // the earliest trackedKey.retryAt
 
-	inOtherChain       map[string]bool // by key; see Input.JobIsInOtherChain
-	assignmentRequests []Run           // not yet forwarded to the states of their jobs
+	inOtherChain       map[string]bool   // by key; see Input.JobIsInOtherChain
+	namings            map[string]Naming // by key; see Input.Naming
+	assignmentRequests []Run             // not yet forwarded to the states of their jobs
 	out                Effects
 }
 

@@ -17,8 +17,8 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 		l.Set(c)
 		configured[c.Key] = true
 		for _, j := range c.Jobs {
-			if j.Name != c.name() {
-				l.inOtherChain[assignmentKey(c.Key, j.Name)] = true
+			if j.ID != c.name() {
+				l.inOtherChain[assignmentKey(c.Key, j.ID)] = true
 			}
 		}
 	}
@@ -37,6 +37,15 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	l.nodeSlots.changed = true
 	l.agent.Reloaded = now.Wall
 	l.ClusterChanged()
+}
+
+// SetNamings replaces the namings that the shared lane should store. Only the leader has any.
+func (l *Loop) SetNamings(namings []Naming) {
+	l.namings = nil
+	for _, n := range namings {
+		put(&l.namings, Shared.Key(n.Key), n)
+		l.touch(Shared.Key(n.Key)).changed = true
+	}
 }
 
 // Set replaces or adds one chain.

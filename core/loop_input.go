@@ -7,9 +7,9 @@ import "slices"
 type Cluster interface {
 	// Role returns this node's role for a job. It is also called for removed jobs and chains, for which one
 	// node should return Recorder.
-	Role(chain, job string) Role
+	Role(chain string, job JobID) Role
 	// Alternates returns the nodes that may take over the retry of a job with Retry.Elsewhere.
-	Alternates(job string) Alternates
+	Alternates(job JobID) Alternates
 	// Presence returns the presence of a holder.
 	Presence(Holder) Presence
 	// Heard is called when a state shows that a holder has a new grant or slot. This is a sign of life, so the
@@ -19,9 +19,9 @@ type Cluster interface {
 	OutvotedUntil() Time
 	// Facts returns the pauses and records of a job, for a plan in a lane. If the records include a run that
 	// the lane's state does not track, the implementation must call Loop.Touch when the run ends.
-	Facts(lane Lane, job string) JobFacts
+	Facts(lane Lane, job JobID) JobFacts
 	// Fallback returns the Fallback of the named chain. It is zero for a chain that never needed to fall back.
-	Fallback(name string) Fallback
+	Fallback(name JobID) Fallback
 	// RecordDelay returns the usual upper bound on the time needed to replicate a record to the other nodes.
 	RecordDelay() Time
 	// Holders returns the nodes, including this node, that may still hold slots that they took before the
@@ -36,7 +36,8 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 		Roles: l.roles(t.chain, s), Facts: l.facts(t, s), OtherLanes: l.otherLanes(t),
 		Journal: t.journal, UnusedGrants: t.unusedGrants, Delivered: t.published, Requests: t.requests,
 		AssignedFirings: t.assignedFirings, AssignmentRequests: t.assignmentRequests, JobIsInOtherChain: l.inOtherChain[t.key],
-		Slots: l.slots.held, NodeSlots: l.nodeSlots.held,
+		Naming: l.namings[t.key],
+		Slots:  l.slots.held, NodeSlots: l.nodeSlots.held,
 		ValuesAwaitedFor: t.valuesAwaitedFor(l.clock),
 	}
 	if t.chain.lane() == Shared {
@@ -64,12 +65,12 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 	return in
 }
 
-func (l *Loop) roles(c *Chain, s *State) map[string]Role {
-	roles := make(map[string]Role, len(c.Jobs))
+func (l *Loop) roles(c *Chain, s *State) map[JobID]Role {
+	roles := make(map[JobID]Role, len(c.Jobs))
 	for _, j := range c.Jobs {
-		roles[j.Name] = l.cluster.Role(c.Key, j.Name)
+		roles[j.ID] = l.cluster.Role(c.Key, j.ID)
 	}
-	addIfRemoved := func(job string) {
+	addIfRemoved := func(job JobID) {
 		if _, known := roles[job]; !known {
 			roles[job] = l.cluster.Role(c.Key, job)
 		}
@@ -83,8 +84,8 @@ func (l *Loop) roles(c *Chain, s *State) map[string]Role {
 
 // facts collects the facts of the jobs that a plan may start or end. Collecting the facts of all jobs would
 // make each step of a long chain slow.
-func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
-	add := func(job string) {
+func (l *Loop) facts(t *trackedChain, s *State) (facts map[JobID]JobFacts) {
+	add := func(job JobID) {
 		if _, known := facts[job]; !known {
 			put(&facts, job, l.cluster.Facts(t.chain.lane(), job))
 		}
@@ -93,12 +94,12 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 	if anyJobMayStart {
 		add(t.chain.name())
 		for _, j := range t.chain.Jobs {
-			add(j.Name)
+			add(j.ID)
 		}
 	}
 	if s.mayFollowLostState() && l.cluster.Role(t.key, t.chain.name()) != Bystander {
 		for _, j := range t.chain.firstJobs() {
-			add(j.Name)
+			add(j.ID)
 		}
 	}
 	for r, w := range s.Rounds.all() {

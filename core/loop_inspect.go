@@ -59,7 +59,7 @@ func (l *Loop) Tickets() Queue { return l.slots.next }
 
 // Reached returns a job's definition if the job is waiting in the firing's round and its dependencies are
 // satisfied. Otherwise it returns nil.
-func (l *Loop) Reached(key string, firing Time, job string) *Job {
+func (l *Loop) Reached(key string, firing Time, job JobID) *Job {
 	r := l.Rounds(key).At(firing)
 	w := r.Of(job)
 	if w == nil || w.Phase != Waiting {

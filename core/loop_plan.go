@@ -16,7 +16,7 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	}
 	before, err := t.decode(t.value)
 	if err != nil {
-		return l.cluster.Role(t.key, Name(t.key)) != Bystander // Change reports the error.
+		return l.cluster.Role(t.key, JobOf(t.key)) != Bystander // Change reports the error.
 	}
 	d := l.plan(t, before, 0)
 	if t.mustWrite || len(d.Starts)+len(d.Answers)+len(t.endsReported) > 0 {

@@ -12,7 +12,7 @@ func (t *trackedChain) valuesAwaitedFor(now Clock) (waited map[Run]Time) {
 }
 
 // updateValueWaits keeps the timers of the runs that a plan lets wait for records, and asks for these records.
-func (l *Loop) updateValueWaits(t *trackedChain, awaited map[Run][]string) {
+func (l *Loop) updateValueWaits(t *trackedChain, awaited map[Run][]JobID) {
 	before, now := t.valueWaits, l.clock.Uptime
 	t.valueWaits = nil
 	for run, jobs := range awaited {
@@ -32,13 +32,13 @@ func (l *Loop) updateValueWaits(t *trackedChain, awaited map[Run][]string) {
 
 // AwaitedRecords returns the jobs whose records this node would need to start a job in a round. It returns nil unless
 // the job waits in that round, and the jobs before it allow its start.
-func (l *Loop) AwaitedRecords(key string, firing Time, job string) []string {
+func (l *Loop) AwaitedRecords(key string, firing Time, job JobID) []JobID {
 	j := l.Reached(key, firing, job)
 	if j == nil {
 		return nil
 	}
-	facts := make(map[string]JobFacts)
-	for _, name := range append([]string{job}, j.Sources...) {
+	facts := make(map[JobID]JobFacts)
+	for _, name := range append([]JobID{job}, j.Sources...) {
 		facts[name] = l.cluster.Facts(LaneOf(key), name)
 	}
 	r := l.Rounds(key).At(firing)

@@ -1,9 +1,9 @@
 package core
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strings"
 )
 
 // Membership lists the jobs that the chain had when it was last planned, so that the next plan notices a reload.
@@ -15,7 +15,7 @@ import (
 type Membership struct {
 	// FirstJobs lists the enabled first jobs, sorted. It is empty if the only first job is the job that the
 	// state is named after.
-	FirstJobs []string
+	FirstJobs []JobID
 	// Joined lists, sorted by name, when each job joined the chain. It omits the job that the state is named
 	// after. A job does not run in this chain for firings up to its joining time. The time is 0 for a job that
 	// had never run before it joined.
@@ -27,9 +27,9 @@ type Membership struct {
 }
 
 // storedFirstJobs returns the jobs to which the firings in the state belong.
-func (p *planner) storedFirstJobs() []string {
+func (p *planner) storedFirstJobs() []JobID {
 	if len(p.state.Membership.FirstJobs) == 0 {
-		return []string{p.chain.name()}
+		return []JobID{p.chain.name()}
 	}
 	return p.state.Membership.FirstJobs
 }
@@ -44,7 +44,7 @@ func (m *Membership) matches(c *Chain) bool {
 }
 
 // wasRecordedOnLeaving reports whether the firing was already recorded as removed when the job left the chain.
-func (m *Membership) wasRecordedOnLeaving(job string, firing Time) bool {
+func (m *Membership) wasRecordedOnLeaving(job JobID, firing Time) bool {
 	return firing <= m.Left.Of(job)
 }
 
@@ -61,24 +61,24 @@ func (p *planner) updateMembership() {
 }
 
 // updateJoined updates Membership.Joined, and returns the jobs that are no longer in it.
-func (p *planner) updateJoined() (departed []string) {
+func (p *planner) updateJoined() (departed []JobID) {
 	m := &p.state.Membership
 	if !m.matches(p.chain) {
 		before := m.Joined.byJob()
 		m.Joined = nil
 		for _, j := range p.chain.Jobs {
-			if j.Name == p.chain.name() {
+			if j.ID == p.chain.name() {
 				continue
 			}
-			at, known := before[j.Name]
+			at, known := before[j.ID]
 			if !known {
-				at = p.joiningTime(j.Name)
+				at = p.joiningTime(j.ID)
 			}
-			m.Joined = append(m.Joined, Mark{j.Name, at})
-			delete(before, j.Name)
+			m.Joined = append(m.Joined, Mark{j.ID, at})
+			delete(before, j.ID)
 		}
 		// Two nodes that list the jobs in different orders must not keep overwriting each other's state.
-		slices.SortFunc(m.Joined, func(a, b Mark) int { return strings.Compare(a.Job, b.Job) })
+		slices.SortFunc(m.Joined, func(a, b Mark) int { return cmp.Compare(a.Job, b.Job) })
 		departed = slices.Sorted(maps.Keys(before))
 	}
 	for i := range m.Joined {
@@ -90,7 +90,7 @@ func (p *planner) updateJoined() (departed []string) {
 }
 
 // joiningTime returns the time up to which a newly joined job may have run in a different chain.
-func (p *planner) joiningTime(job string) Time {
+func (p *planner) joiningTime(job JobID) Time {
 	known := p.knownDecisions(job)
 	if len(known) == 0 || p.state.Progress.IsNew() { // A new state begins after those firings anyway.
 		return 0
@@ -103,9 +103,9 @@ func (p *planner) joiningTime(job string) Time {
 }
 
 func (p *planner) updateFirstJobs() {
-	var names []string
+	var names []JobID
 	for _, j := range p.chain.enabledFirstJobs() {
-		names = append(names, j.Name)
+		names = append(names, j.ID)
 	}
 	slices.Sort(names)
 	if len(names) == 1 && names[0] == p.chain.name() {
@@ -116,7 +116,7 @@ func (p *planner) updateFirstJobs() {
 
 // endFiringsOfNewSteps records the waiting firings of first jobs that have become steps. Otherwise these
 // firings could go unrecorded, because steps get no outcome in a round that never begins.
-func (p *planner) endFiringsOfNewSteps(formerFirstJobs []string) {
+func (p *planner) endFiringsOfNewSteps(formerFirstJobs []JobID) {
 	for r, w := range p.state.Rounds.all() {
 		if w.Phase != Waiting || !w.isScheduledFirstAttempt() {
 			continue
@@ -129,13 +129,13 @@ func (p *planner) endFiringsOfNewSteps(formerFirstJobs []string) {
 
 // recordFiringsLeftBehind records the pending firings of jobs that a reload took out of the chain. It handles
 // only firings that have no round yet; jobWasRemoved handles the rest.
-func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
+func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []JobID) {
 	reloaded := min(max(p.in.Agent.Reloaded, p.in.OutvotedUntil), p.in.Now)
 	pending := slices.Concat(p.state.Backlog.Firings, p.state.overduePeriods(reloaded))
 	if len(pending) == 0 {
 		return
 	}
-	isFirstJob := func(job string) bool { return slices.Contains(p.storedFirstJobs(), job) }
+	isFirstJob := func(job JobID) bool { return slices.Contains(p.storedFirstJobs(), job) }
 	jobs := formerFirstJobs
 	if !p.chain.isRemoved() && slices.ContainsFunc(formerFirstJobs, isFirstJob) {
 		// The remaining jobs will still run these firings, so the removed steps need an outcome too.
@@ -188,11 +188,11 @@ func (p *planner) expireRemovedChain() {
 	p.releaseUnusedPast()
 	s.NeverStarted = nil // The jobs may run those firings in a different chain.
 
-	inUse := p.in.JobIsInOtherChain || len(s.Rounds) > 0 || len(s.Outbox) > 0
+	inUse := p.in.JobIsInOtherChain || p.in.Naming != Naming{} || len(s.Rounds) > 0 || len(s.Outbox) > 0
 	if inUse || s.guardsNoFiring() {
 		return
 	}
-	expires := max(s.Progress.Since, s.Fence.UpTo, s.Clocks.DecidedEarly.last(), s.Assignments.newest()) + Retention
+	expires := max(s.Progress.Since, s.Fence.UpTo, s.Clocks.DecidedEarly.last(), s.Assignments.newest(), s.Naming.At) + Retention
 	if p.in.Now <= expires {
 		p.wakeAfter(expires)
 		return
@@ -202,5 +202,5 @@ func (p *planner) expireRemovedChain() {
 
 // guardsNoFiring reports whether the state contains no data that prevents a past firing from running again.
 func (s *State) guardsNoFiring() bool {
-	return s.Progress.IsNew() && s.Fence.UpTo == 0 && len(s.Assignments) == 0
+	return s.Progress.IsNew() && s.Fence.UpTo == 0 && len(s.Assignments) == 0 && s.Naming == Naming{}
 }

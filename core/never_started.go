@@ -78,7 +78,7 @@ func (p *planner) recordTimetableChange(since Time) {
 	if old.Follows(Never) {
 		repair.GapIsIdle = true
 		// The jobs may have run in a different chain during the gap.
-		for _, decided := range p.knownDecisions(p.chain.jobNames()...) {
+		for _, decided := range p.knownDecisions(p.chain.jobIDs()...) {
 			if decided.First <= repair.Gap.Last {
 				repair.Gap.First = max(repair.Gap.First, min(decided.Last, repair.Gap.Last)+1)
 			}

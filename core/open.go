@@ -5,7 +5,7 @@ import "slices"
 // openNextRound opens a round for the next eligible firing in the backlog. It reports whether it opened a
 // round.
 func (p *planner) openNextRound() bool {
-	ownsFirstJob := slices.ContainsFunc(p.chain.firstJobs(), func(j *Job) bool { return p.owns(j.Name) })
+	ownsFirstJob := slices.ContainsFunc(p.chain.firstJobs(), func(j *Job) bool { return p.owns(j.ID) })
 	if p.state.Backlog.isEmpty() || !ownsFirstJob {
 		return false
 	}
@@ -85,13 +85,13 @@ func (p *planner) openRound(firing Time, kind WorkKind) {
 		if j.Disabled {
 			continue
 		}
-		if p.state.Membership.wasRecordedOnLeaving(j.Name, firing) {
-			round.Work = append(round.Work, Work{Job: j.Name, Attempt: 1, Phase: Settled, Result: Skipped, Cause: Changed})
+		if p.state.Membership.wasRecordedOnLeaving(j.ID, firing) {
+			round.Work = append(round.Work, Work{Job: j.ID, Attempt: 1, Phase: Settled, Result: Skipped, Cause: Changed})
 			continue
 		}
 		w := Work{
-			Job: j.Name, Attempt: 1, NotAfter: j.latestStart(firing),
-			AfterSum: AfterSum(j.After), BeforeJoining: firing <= joined[j.Name],
+			Job: j.ID, Attempt: 1, NotAfter: j.latestStart(firing),
+			AfterSum: AfterSum(j.After), BeforeJoining: firing <= joined[j.ID],
 		}
 		if kind == CatchUp && j.catchesUp() {
 			p.markAsCatchUp(&w, j, firing)

@@ -104,7 +104,7 @@ func (p *planner) recordFirings(firings Span, count int64, v verdict) {
 }
 
 // recordFiringsOf is like recordFirings for a single job.
-func (p *planner) recordFiringsOf(job string, firings Span, count int64, v verdict) {
+func (p *planner) recordFiringsOf(job JobID, firings Span, count int64, v verdict) {
 	if firings.First <= p.state.Fence.UpTo {
 		v = mayHaveRun
 	}

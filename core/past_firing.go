@@ -19,7 +19,7 @@ func (c *candidate) isPastFiring() bool {
 }
 
 // runsPastFiringOutside reports whether the history shows a past firing in progress, which a different lane may have granted.
-func (p *planner) runsPastFiringOutside(job string) bool {
+func (p *planner) runsPastFiringOutside(job JobID) bool {
 	facts := p.in.Facts[job]
 	return slices.ContainsFunc(facts.Running, func(r Record) bool {
 		return (r.Contact != NoContact || facts.RunsHere) && p.chain.isPastFiring(r.Firing, r.RequestedAt)
@@ -50,18 +50,18 @@ func (p *planner) yieldsToCurrentFiring(q Request, j *Job) bool {
 	if q.Action != Backfill || j.Concurrency == Allow {
 		return false
 	}
-	isRunning := p.activityOf(j.Name).isRunning() || p.in.Facts[j.Name].isRunningOutside(p.chain.lane())
+	isRunning := p.activityOf(j.ID).isRunning() || p.in.Facts[j.ID].isRunningOutside(p.chain.lane())
 	return isRunning || p.hasDueFiring(j, q.Firing, q.At)
 }
 
 // hasDueFiring reports whether a firing that was due by the given time must start before a past firing.
 func (p *planner) hasDueFiring(j *Job, past, by Time) bool {
-	if j.Concurrency == Allow || j.isStep() || p.isPaused(j.Name, p.in.Now) {
+	if j.Concurrency == Allow || j.isStep() || p.isPaused(j.ID, p.in.Now) {
 		return false
 	}
-	retryWaits := p.activityOf(j.Name).retryWaits // A person may be about to repair the round that holds up the catch-up.
+	retryWaits := p.activityOf(j.ID).retryWaits // A person may be about to repair the round that holds up the catch-up.
 	return slices.ContainsFunc(p.state.Rounds, func(r Round) bool {
-		w := r.Of(j.Name)
+		w := r.Of(j.ID)
 		isDue := w != nil && w.isScheduled() && w.IsWaitingFirstAttempt() && w.NotBefore <= p.in.Now
 		return isDue && (w.Kind != CatchUp || !retryWaits) && r.Firing != past && r.Firing <= by
 	})

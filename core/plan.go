@@ -27,7 +27,7 @@ type Decision struct {
 	// AwaitsRecords is set if the record of another node's run could change the decision.
 	AwaitsRecords bool
 	// AwaitedValues holds the runs that are ready except for values, with the jobs whose records they lack.
-	AwaitedValues map[Run][]string
+	AwaitedValues map[Run][]JobID
 	// Wake is when to plan again if nothing else changes. 0 means never.
 	Wake Time
 }
@@ -51,6 +51,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 
 	p.state.prune(in.Delivered, in.Now)
 	p.reportOwnRuns()
+	p.storeNaming()
 	if ownsState || len(in.AssignmentRequests) > 0 {
 		p.answerAssignmentRequests()
 	}
@@ -90,7 +91,7 @@ type planner struct {
 	// decidedBefore is Progress.Decided of the state that the plan began with.
 	decidedBefore Time
 	// manualStartWaits lists the jobs with the policy Replace for which a manual start is waiting.
-	manualStartWaits []string
+	manualStartWaits []JobID
 }
 
 func newPlanner(c *Chain, s State, in Input) *planner {
@@ -127,13 +128,13 @@ func (p *planner) tidyUp() {
 }
 
 // owns reports whether this node may grant the work of a job to itself.
-func (p *planner) owns(job string) bool { return p.in.Roles[job] == Owner }
+func (p *planner) owns(job JobID) bool { return p.in.Roles[job] == Owner }
 
 // decides reports whether this node makes the decisions for a job, as its Owner or its Recorder.
-func (p *planner) decides(job string) bool { return p.in.Roles[job] != Bystander }
+func (p *planner) decides(job JobID) bool { return p.in.Roles[job] != Bystander }
 
 func (p *planner) decidesAny(jobs []*Job) bool {
-	return slices.ContainsFunc(jobs, func(j *Job) bool { return p.decides(j.Name) })
+	return slices.ContainsFunc(jobs, func(j *Job) bool { return p.decides(j.ID) })
 }
 
 // decidesOpenWork reports whether this node makes the decisions for any job in an open round, or may take over a
@@ -159,7 +160,7 @@ func (p *planner) wakeAfter(last Time) { p.wakeAt(last + 1) }
 
 // isPaused reports whether a job is paused at the given time. If so, it asks for another plan at the end of
 // that pause.
-func (p *planner) isPaused(job string, at Time) bool {
+func (p *planner) isPaused(job JobID, at Time) bool {
 	for _, pause := range p.pauses(job) {
 		if pause.Has(at) {
 			p.wakeAfter(pause.Last)
@@ -169,4 +170,4 @@ func (p *planner) isPaused(job string, at Time) bool {
 	return false
 }
 
-func (p *planner) pauses(job string) []Span { return p.in.Facts[job].Pauses }
+func (p *planner) pauses(job JobID) []Span { return p.in.Facts[job].Pauses }

@@ -25,20 +25,20 @@ func (h hours) Count(after, upTo Time) int64 {
 
 // owner returns the input of a node that owns the jobs of these tests.
 func owner(now Time) Input {
-	roles := make(map[string]Role)
-	for _, job := range []string{"j", "k", "first", "step", "assets", "dump", "load", "tidy"} {
+	roles := make(map[JobID]Role)
+	for _, job := range []JobID{"j", "k", "first", "step", "assets", "dump", "load", "tidy"} {
 		roles[job] = Owner
 	}
 	return Input{Roles: roles, Agent: Agent{Holder: 0x9e3779b97f4a7c15}, Now: now, AssignedFirings: make(map[Mark]bool)}
 }
 
 // recorded returns the facts of a node that knows of one run.
-func recorded(job string, firing Time, result Result) map[string]JobFacts {
-	return map[string]JobFacts{job: {Ended: []Record{{Firing: firing, Attempt: 1, Result: result}}}}
+func recorded(job JobID, firing Time, result Result) map[JobID]JobFacts {
+	return map[JobID]JobFacts{job: {Ended: []Record{{Firing: firing, Attempt: 1, Result: result}}}}
 }
 
-func hourly(name string, sum uint64) *Chain {
-	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Loaded: hour / 2, MaxWaiting: 1000}
+func hourly(name JobID, sum uint64) *Chain {
+	return &Chain{Key: string(name), Jobs: []*Job{{ID: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Loaded: hour / 2, MaxWaiting: 1000}
 }
 
 // drain plans until nothing starts any more; each run succeeds at once. It returns the hours of the firings
@@ -136,7 +136,7 @@ func TestFiringsOfAHandoverAllStart(t *testing.T) {
 }
 
 func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
-	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	chain := &Chain{Key: "j", Jobs: []*Job{{ID: "j"}}, Timetable: Never, MaxWaiting: 1000}
 	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Kind: Requested, Request: 1, RequestedAt: 1, Attempt: 2, NotBefore: hour}}}}}
 	in := owner(2 * hour)
 	in.Requests = []Request{{ID: 2, Action: Boot, Job: "j"}}
@@ -147,7 +147,7 @@ func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
 
 // In a new cluster, the node that starts last can raise the fence between a write and its repetition.
 func TestManualStartOutlastsAFence(t *testing.T) {
-	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	chain := &Chain{Key: "j", Jobs: []*Job{{ID: "j"}}, Timetable: Never, MaxWaiting: 1000}
 	in := owner(hour)
 	in.Requests = []Request{{ID: 2, Action: StartJob, Job: "j"}}
 	unconfirmed := Plan(chain, State{}, in)
@@ -168,7 +168,7 @@ func TestManualStartOutlastsAFence(t *testing.T) {
 
 // The write that began the round may have been stored, and other nodes may have run its jobs.
 func TestRoundDoesNotBeginAgainWithoutItsReceipt(t *testing.T) {
-	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	chain := &Chain{Key: "j", Jobs: []*Job{{ID: "j"}}, Timetable: Never, MaxWaiting: 1000}
 	for name, c := range map[string]struct {
 		fence, now Time
 		want       Reply
@@ -188,7 +188,7 @@ func TestRoundDoesNotBeginAgainWithoutItsReceipt(t *testing.T) {
 func TestRecordStandsInForALostJournal(t *testing.T) {
 	chain := hourly("first", 2)
 	chain.Jobs[0].Retry.Maximum = 1
-	chain.Jobs = append(chain.Jobs, &Job{Name: "step", After: []string{"first"}})
+	chain.Jobs = append(chain.Jobs, &Job{ID: "step", After: []JobID{"first"}})
 	for record, want := range map[Result]Run{Lost: {"first", "first", hour, 0, 2}, Succeeded: {"first", "step", hour, 0, 1}} {
 		s := State{Progress: Progress{Timetable: 2, Decided: hour, Next: 2 * hour}, Rounds: []Round{{Firing: hour, Work: []Work{
 			{Job: "first", Attempt: 1, Phase: Granted, WasGranted: true, Holder: 7}, {Job: "step", Attempt: 1},
@@ -205,7 +205,7 @@ func TestRecordStandsInForALostJournal(t *testing.T) {
 // The owner of the state may still have the old definition, and leave the step to this node.
 func TestOwnerOfAStepEndsItInAChainThatIsGone(t *testing.T) {
 	s := State{Progress: Progress{Timetable: Never.Sum}, Rounds: []Round{{Firing: hour, Work: []Work{{Job: "step", Attempt: 2}}}}}
-	_, others := drain(&Chain{Key: "first", Timetable: Never, MaxWaiting: 1}, &s, Input{Roles: map[string]Role{"step": Owner}, Now: 2 * hour})
+	_, others := drain(&Chain{Key: "first", Timetable: Never, MaxWaiting: 1}, &s, Input{Roles: map[JobID]Role{"step": Owner}, Now: 2 * hour})
 	if want := []string{outcome(1, 1, 1, Changed)}; !slices.Equal(others, want) {
 		t.Errorf("outcomes %q, want %q", others, want)
 	}
@@ -222,8 +222,8 @@ func TestNewStateKeepsTheFiringBeforeAManualRound(t *testing.T) {
 // The step load may still be running in the chain that dump came from.
 func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
 	c, s, in := hourly("assets", 2), State{}, owner(hour)
-	c.Jobs = append(c.Jobs, &Job{Name: "dump", Deadline: 30_000}, &Job{Name: "load", After: []string{"dump"}},
-		&Job{Name: "tidy", After: []string{"assets", "load"}, AllDone: true})
+	c.Jobs = append(c.Jobs, &Job{ID: "dump", Deadline: 30_000}, &Job{ID: "load", After: []JobID{"dump"}},
+		&Job{ID: "tidy", After: []JobID{"assets", "load"}, AllDone: true})
 	drain(c, &s, owner(hour/2))
 	in.Facts = recorded("dump", hour, Succeeded)
 	if ran, others := drain(c, &s, in); len(ran) != 1 || len(others) != 3 {
@@ -272,7 +272,7 @@ func TestFirstJobsKeepTheirOwnPolicies(t *testing.T) {
 	} {
 		var s State
 		c := hourly("j", 2)
-		c.Jobs[0].OnMissed, c.Jobs = policy, append(c.Jobs, &Job{Name: "k", OnMissed: RunAll, Deadline: 30_000})
+		c.Jobs[0].OnMissed, c.Jobs = policy, append(c.Jobs, &Job{ID: "k", OnMissed: RunAll, Deadline: 30_000})
 		drain(c, &s, owner(hour))
 		if ran, others := drain(c, &s, owner(3*hour+hour/2)); !slices.Equal(ran, want.ran) || !slices.Equal(others, want.others) {
 			t.Errorf("policy %d: ran %v, and recorded %q", policy, ran, others)

@@ -31,7 +31,7 @@ func DecodePlausible(key string, value []byte) (State, bool) {
 // that is not trusted must pass this check before other nodes plan it. A plausible state can still be
 // inconsistent, but that affects only the state's own jobs.
 func (s State) IsPlausible(key string) bool {
-	if !s.hasPlausibleSize() || !s.Rounds.isPlausible() || !s.Outbox.isPlausible(key) {
+	if !s.hasPlausibleSize() || !s.Naming.isPlausible(key) || !s.Rounds.isPlausible() || !s.Outbox.isPlausible(key) {
 		return false
 	}
 	c := newWriter(key) // Encoding checks the range of every timestamp.
@@ -56,14 +56,14 @@ func (s State) hasPlausibleSize() bool {
 	return !slices.ContainsFunc(marks, hasSurplus) && areDistinct(s.Membership.FirstJobs)
 }
 
-func areDistinct(names []string) bool {
+func areDistinct(names []JobID) bool {
 	return len(slices.Compact(slices.Sorted(slices.Values(names)))) == len(names)
 }
 
 func (rs Rounds) isPlausible() bool {
 	granted := 0
 	for _, r := range rs {
-		var jobs []string
+		var jobs []JobID
 		for _, w := range r.Work {
 			if w.Attempt < 1 || w.Result > Blocked || !w.RetryDelays.isInRange() {
 				return false
@@ -81,7 +81,7 @@ func (rs Rounds) isPlausible() bool {
 }
 
 func (outbox Outbox) isPlausible(key string) bool {
-	perJob := make(map[string]int)
+	perJob := make(map[JobID]int)
 	for _, o := range outbox {
 		perJob[o.Job]++
 		hasResult := Succeeded <= o.Result && o.Result <= Blocked

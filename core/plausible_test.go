@@ -19,7 +19,7 @@ func TestImplausibleStates(t *testing.T) {
 		"too many grants":             func(s *State) { s.Rounds = slices.Repeat(s.Rounds, maxGranted+1) },
 		"too many outcomes":           func(s *State) { s.Outbox = slices.Repeat(s.Outbox, maxPerJob+1) },
 		"a job twice in a round":      func(s *State) { s.Rounds[0].Work = slices.Repeat(s.Rounds[0].Work, 2) },
-		"a first job twice":           func(s *State) { s.Membership.FirstJobs = []string{"j", "j"} },
+		"a first job twice":           func(s *State) { s.Membership.FirstJobs = []JobID{"j", "j"} },
 	}
 	for name, forge := range forgeries {
 		s := Plan(hourly("j", 2), State{}, owner(hour)).State
@@ -55,7 +55,7 @@ func TestPlanReturnsForContradictoryStates(t *testing.T) {
 		c.Jobs[0].OnMissed = rapid.SampledFrom([]OnMissed{Skip, RunOnce, RunAll}).Draw(t, "onMissed")
 		c.Jobs[0].Concurrency = rapid.SampledFrom([]Concurrency{Allow, Forbid, Replace}).Draw(t, "concurrency")
 		if rapid.Bool().Draw(t, "has a step") {
-			c.Jobs = append(c.Jobs, &Job{Name: "step", After: []string{"j"}, Retry: Retry{Maximum: -1}})
+			c.Jobs = append(c.Jobs, &Job{ID: "step", After: []JobID{"j"}, Retry: Retry{Maximum: -1}})
 		}
 		role := rapid.SampledFrom([]Role{Owner, Recorder}).Draw(t, "role")
 
@@ -66,7 +66,7 @@ func TestPlanReturnsForContradictoryStates(t *testing.T) {
 				t.Fatal(err)
 			}
 			in := owner(now)
-			in.Roles = map[string]Role{"j": role, "step": role, "removed": Recorder}
+			in.Roles = map[JobID]Role{"j": role, "step": role, "removed": Recorder}
 			s = Plan(c, stored, in).State
 		}
 	})

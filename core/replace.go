@@ -9,7 +9,7 @@ package core
 func (w *Work) isBeingReplaced() bool { return w.Phase == Granted && w.Cause == Superseded }
 
 // replaceOwnRuns marks the runs of a job on this node as being replaced, and returns their work.
-func (p *planner) replaceOwnRuns(job string) (replaced []*Work) {
+func (p *planner) replaceOwnRuns(job JobID) (replaced []*Work) {
 	for r, w := range p.state.Rounds.all() {
 		if w.Job == job && w.isHeldBy(p.in.Agent.Holder) {
 			w.Cause = Superseded

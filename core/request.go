@@ -34,9 +34,10 @@ const (
 // Request is an action on a chain. The JSON field names must not change, because an in-place upgrade passes
 // requests to the next version as JSON.
 type Request struct {
-	ID         uint64 // random, not 0
-	Action     Action
-	Chain, Job string
+	ID     uint64 // random, not 0
+	Action Action
+	Chain  string
+	Job    JobID
 	// Firing is 0 for StartJob, Boot and CancelRetries. Otherwise the caller has checked that it is a firing
 	// in the past, or an unused timestamp for a new round.
 	Firing Time
@@ -54,17 +55,17 @@ type Request struct {
 	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that
 	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
 	// itself, and so never waits for a slot.
-	With []string
+	With []JobID
 	// NoRetry is set if the start makes only one attempt, for example because the user has set parameters.
 	NoRetry bool `json:"Once"`
 	// Ended holds the results of the other jobs in the round of Firing, in case the state no longer has that
 	// round.
-	Ended map[string]Result
+	Ended map[JobID]Result
 	// EndedRequestedAt holds the Work.RequestedAt of the results in Ended, for the jobs that are sources. A source is
 	// absent if its result is only presumed from the lack of a record, or of the record of its end.
-	EndedRequestedAt map[string]Time `json:"EndedAsked,omitempty"`
+	EndedRequestedAt map[JobID]Time `json:"EndedAsked,omitempty"`
 	// Sources lists the sources of Job whose values the user has not supplied.
-	Sources []string `json:",omitempty"`
+	Sources []JobID `json:",omitempty"`
 	// PassedOver is set if the history records that the job did not start in the round of Firing. It is used
 	// when the state no longer contains that round.
 	PassedOver bool `json:"Passed"`
@@ -212,7 +213,7 @@ func (p *planner) waitsForFence() bool {
 }
 
 // cancelRetries ends the waiting retries of a job, and returns one of them.
-func (p *planner) cancelRetries(job string) (ended *Work, reply Reply) {
+func (p *planner) cancelRetries(job JobID) (ended *Work, reply Reply) {
 	reply = NotWaiting
 	for _, w := range p.state.Rounds.all() {
 		if w.Job == job && w.IsWaitingRetry() {

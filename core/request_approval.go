@@ -33,7 +33,7 @@ func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
 		return nil, stillWaiting
 	}
 
-	w := r.Of(j.Name)
+	w := r.Of(j.ID)
 	if w != nil && w.Phase == Waiting && !p.state.Fence.covers(r, w) {
 		if !p.chain.upstreamOf(r, w, j).allowsStart() {
 			return nil, NotWaiting
@@ -45,7 +45,7 @@ func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
 	if !q.Again || decisionStands {
 		return nil, NotWaiting
 	}
-	if reopened := p.addRequestedWork(q).Of(j.Name); reopened != nil {
+	if reopened := p.addRequestedWork(q).Of(j.ID); reopened != nil {
 		return reopened, Accepted
 	}
 	return nil, StillRunning

@@ -20,10 +20,10 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	r := p.requestedRound(q)
 	joined := p.state.Membership.Joined.byJob()
 	for _, j := range p.chain.Jobs {
-		if kind, requested := kinds[j.Name]; requested {
+		if kind, requested := kinds[j.ID]; requested {
 			p.replaceWork(r, Work{
-				Job: j.Name, Attempt: 1, Kind: kind, Request: q.ID, RequestedAt: requestedAt,
-				AfterSum: AfterSum(j.After), BeforeJoining: kind == Backfilled && q.Firing <= joined[j.Name],
+				Job: j.ID, Attempt: 1, Kind: kind, Request: q.ID, RequestedAt: requestedAt,
+				AfterSum: AfterSum(j.After), BeforeJoining: kind == Backfilled && q.Firing <= joined[j.ID],
 			})
 		}
 	}
@@ -47,13 +47,13 @@ func (p *planner) workToRepeat(q Request) (work []*Work) {
 }
 
 // requestedJobs returns the jobs for which a request adds work, with the kind of that work.
-func (c *Chain) requestedJobs(q Request) map[string]WorkKind {
+func (c *Chain) requestedJobs(q Request) map[JobID]WorkKind {
 	usual := Requested
 	if q.Action == Backfill && !q.Again {
 		usual = Backfilled
 	}
-	kinds := map[string]WorkKind{q.Job: usual}
-	isRequested := func(job string) bool {
+	kinds := map[JobID]WorkKind{q.Job: usual}
+	isRequested := func(job JobID) bool {
 		_, ok := kinds[job]
 		return ok
 	}
@@ -61,9 +61,9 @@ func (c *Chain) requestedJobs(q Request) map[string]WorkKind {
 		switch {
 		case j.Disabled:
 		case q.Action != StartJob && slices.ContainsFunc(j.After, isRequested):
-			kinds[j.Name] = usual
-		case q.Again && !j.Approval && slices.Contains(q.With, j.Name):
-			kinds[j.Name] = Repeated
+			kinds[j.ID] = usual
+		case q.Again && !j.Approval && slices.Contains(q.With, j.ID):
+			kinds[j.ID] = Repeated
 		}
 	}
 	return kinds
@@ -116,11 +116,11 @@ func (p *planner) restoredRound(q Request) Round {
 
 	r := Round{Firing: q.Firing}
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Kind: Requested, Request: q.ID}
+		w := Work{Job: j.ID, Attempt: 1, Kind: Requested, Request: q.ID}
 		switch {
-		case q.Ended[j.Name] != 0:
-			w.Phase, w.Result = Settled, q.Ended[j.Name]
-			requestedAt, isRecorded := q.EndedRequestedAt[j.Name]
+		case q.Ended[j.ID] != 0:
+			w.Phase, w.Result = Settled, q.Ended[j.ID]
+			requestedAt, isRecorded := q.EndedRequestedAt[j.ID]
 			w.RequestedAt = requestedAt
 			if j.IsSource && !isRecorded && w.Result.provesNoStart() {
 				w.Cause = NoTrace

@@ -15,11 +15,11 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 			return nil, NoValues
 		}
 		if j.Concurrency == Replace && q.Action != Backfill {
-			p.replaceOwnRuns(j.Name)
+			p.replaceOwnRuns(j.ID)
 		}
 		if reply := p.admit(q, j); reply != Accepted {
 			if j.Concurrency == Replace && q.Action != Backfill {
-				p.manualStartWaits = append(p.manualStartWaits, j.Name)
+				p.manualStartWaits = append(p.manualStartWaits, j.ID)
 			}
 			return nil, reply
 		}
@@ -28,7 +28,7 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	if r == nil {
 		return nil, StillRunning
 	}
-	w := r.Of(j.Name)
+	w := r.Of(j.ID)
 	if !leftToOwner {
 		// Grant the work in the same write, so that the Forbid policy sees the job as running. A manual run is
 		// retried only in a chain with several jobs, where steps may depend on it.
@@ -58,8 +58,8 @@ func (p *planner) renewGrant(q Request) Reply {
 // admit applies the concurrency policy and the shared limits to a manual start. It requests any slots that the
 // run still needs.
 func (p *planner) admit(q Request, j *Job) Reply {
-	a := p.activityOf(j.Name)
-	run := Run{Chain: p.chain.Key, Job: j.Name, Firing: q.Firing, Request: q.ID, Attempt: 1}
+	a := p.activityOf(j.ID)
+	run := Run{Chain: p.chain.Key, Job: j.ID, Firing: q.Firing, Request: q.ID, Attempt: 1}
 	switch {
 	case j.Concurrency == Forbid && a.isRunning():
 		return StillRunning
@@ -87,14 +87,15 @@ func (p *planner) checkFirstRun(q Request) Reply {
 		return Accepted
 	}
 
-	switch p.assignmentOf(q.Job, q.Firing) {
+	assignment, requests := p.assignmentOf(q.Job, q.Firing)
+	switch assignment {
 	case assignedHere:
 		return Accepted
 	case assignedElsewhere:
 		return MayHaveRun
 	default:
 	}
-	p.out.AssignmentRequests = append(p.out.AssignmentRequests, p.assignmentRequest(q.Job, q.Firing))
+	p.out.AssignmentRequests = append(p.out.AssignmentRequests, requests...)
 	giveUp := max(q.At, p.in.Agent.Reloaded) + RequestLimit // After an upgrade in place, the new agent has to ask again.
 	if p.in.Now > giveUp {
 		return Unconfirmed
@@ -104,7 +105,7 @@ func (p *planner) checkFirstRun(q Request) Reply {
 }
 
 // showsGrant reports whether the state still shows that a job was granted for a firing.
-func (s *State) showsGrant(job string, firing Time) bool {
+func (s *State) showsGrant(job JobID, firing Time) bool {
 	if w := s.Rounds.At(firing).Of(job); w != nil && (w.WasGranted || w.isRetry()) {
 		return true
 	}
@@ -140,8 +141,8 @@ func (p *planner) roundHasReached(q Request) bool {
 	}
 	r := p.state.Rounds.At(q.Firing)
 	for _, j := range p.chain.jobsBefore(q.Job) {
-		result := q.Ended[j.Name]
-		if w := r.Of(j.Name); w != nil {
+		result := q.Ended[j.ID]
+		if w := r.Of(j.ID); w != nil {
 			if w.Phase != Settled {
 				return false
 			}
@@ -155,13 +156,13 @@ func (p *planner) roundHasReached(q Request) bool {
 }
 
 // jobsBefore returns the jobs that a step depends on, directly or indirectly.
-func (c *Chain) jobsBefore(step string) (jobs []*Job) {
-	needed := map[string]bool{step: true}
+func (c *Chain) jobsBefore(step JobID) (jobs []*Job) {
+	needed := map[JobID]bool{step: true}
 	for _, j := range slices.Backward(c.Jobs) {
-		if !needed[j.Name] {
+		if !needed[j.ID] {
 			continue
 		}
-		if j.Name != step {
+		if j.ID != step {
 			jobs = append(jobs, j)
 		}
 		for _, name := range j.After {

@@ -20,7 +20,7 @@ type Retry struct {
 func (r Retry) allowsAnotherAfter(attempt int) bool { return r.Maximum < 0 || attempt <= r.Maximum }
 
 // delay returns the pause after a failed attempt. The jitter is a hash, so all nodes compute the same delay.
-func (r Retry) delay(job string, firing Time, attempt int) Time {
+func (r Retry) delay(job JobID, firing Time, attempt int) Time {
 	floor := Time(1000) // Without a minimum, a multiplier below one would end in a busy loop.
 	if r.InitialDelay > 0 {
 		floor = min(floor, r.InitialDelay)

@@ -13,7 +13,7 @@ type Round struct {
 }
 
 // Of returns the work of a job, or nil if the job is not part of the round. r may be nil.
-func (r *Round) Of(job string) *Work {
+func (r *Round) Of(job JobID) *Work {
 	if r == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (rs Rounds) At(firing Time) *Round {
 }
 
 // OldestWaiting returns the firing of the oldest round in which a job waits, or 0.
-func (rs Rounds) OldestWaiting(job string) Time {
+func (rs Rounds) OldestWaiting(job JobID) Time {
 	for i := range rs {
 		if w := rs[i].Of(job); w != nil && w.Phase == Waiting {
 			return rs[i].Firing

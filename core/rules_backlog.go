@@ -90,7 +90,7 @@ func dropPaused(b trimmer) {
 	if len(b.chain.firstJobs()) != 1 {
 		return
 	}
-	for _, pause := range b.pauses(b.policy.Name) {
+	for _, pause := range b.pauses(b.policy.ID) {
 		b.drop(Span{pause.First - b.chain.Splay, pause.Last - b.chain.Splay}, skipped(Paused))
 	}
 }

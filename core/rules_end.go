@@ -109,7 +109,7 @@ func jobWasRemoved(c *candidate) verdict {
 // ownerCannotRunJob implements "a job that its node can't run is recorded as disabled". A step is not dropped
 // until its dependencies have finished, because it may have a different owner by then.
 func ownerCannotRunJob(c *candidate) verdict {
-	if c.job.Unable && c.upstream.settled && c.owns(c.job.Name) {
+	if c.job.Unable && c.upstream.settled && c.owns(c.job.ID) {
 		return c.dropped()
 	}
 	return undecided
@@ -164,7 +164,7 @@ func upstreamDidNotSucceed(c *candidate) verdict {
 
 // wasPausedWhenDue implements "the firings in a pause are skipped, and not caught up".
 func wasPausedWhenDue(c *candidate) verdict {
-	if c.work.isScheduled() && c.isPaused(c.job.Name, c.chain.dueAt(c.round.Firing)) {
+	if c.work.isScheduled() && c.isPaused(c.job.ID, c.chain.dueAt(c.round.Firing)) {
 		return skipped(Paused)
 	}
 	return undecided
@@ -194,7 +194,7 @@ func deadlineHasPassed(c *candidate) verdict {
 
 // tooLate is the verdict on firings of a job whose deadline has passed.
 func (p *planner) tooLate(j *Job) verdict {
-	if p.in.Roles[j.Name] == Recorder {
+	if p.in.Roles[j.ID] == Recorder {
 		return missed(NoNode)
 	}
 	return missed(Late)

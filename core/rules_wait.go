@@ -46,7 +46,7 @@ func waitsForApproval(c *candidate) bool { return c.job.Approval }
 // Duplicate starts are prevented by the compare-and-swap, because two nodes can both believe that they are the
 // owner.
 func waitsForOwner(c *candidate) bool {
-	return !c.owns(c.job.Name) && !c.mayTakeRetry(c.round, c.work)
+	return !c.owns(c.job.ID) && !c.mayTakeRetry(c.round, c.work)
 }
 
 // waitsForDelay implements the delay before a retry, and the delay before catching up.
@@ -81,13 +81,13 @@ func waitsForOlderFiring(c *candidate) bool {
 
 // waitsForEndOfPause implements "the retries, steps and backlog of a paused job wait until it is resumed".
 func waitsForEndOfPause(c *candidate) bool {
-	return c.work.Kind != Repeated && c.isPaused(c.job.Name, c.in.Now)
+	return c.work.Kind != Repeated && c.isPaused(c.job.ID, c.in.Now)
 }
 
 // waitsForManualStart lets a manual start of a job with Replace go first. Otherwise, the manual start would
 // cancel the queued runs one after another.
 func waitsForManualStart(c *candidate) bool {
-	return c.takesTurns() && slices.Contains(c.manualStartWaits, c.job.Name)
+	return c.takesTurns() && slices.Contains(c.manualStartWaits, c.job.ID)
 }
 
 // waitsForItsTurn implements "a step runs one round at a time", and the same for catching up. Unlike a first job, a
@@ -101,7 +101,7 @@ func waitsForItsTurn(c *candidate) bool {
 	if a.isRunning() || olderRoundGoesFirst {
 		return true
 	}
-	return c.job.isStep() && (a.runsOnSilentNode || c.in.Facts[c.job.Name].isRunningOutside(c.chain.lane()))
+	return c.job.isStep() && (a.runsOnSilentNode || c.in.Facts[c.job.ID].isRunningOutside(c.chain.lane()))
 }
 
 // takesTurns reports whether the work must wait for the same job's earlier rounds, regardless of the

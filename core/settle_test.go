@@ -17,8 +17,8 @@ func TestNodeOfASupersededPollCancelsTheNextPoll(t *testing.T) {
 	for name, journal := range map[string]map[Run]*Entry{"not yet": {run: {Run: run, Result: Failed}}, "lost in a crash": nil} {
 		t.Run(name, func(t *testing.T) {
 			next := Plan(c, s, Input{
-				Now: 2*hour - 1, Agent: Agent{Holder: 7}, Roles: map[string]Role{"await": Bystander}, Journal: journal,
-				Facts: map[string]JobFacts{"await": {Ended: []Record{{Firing: hour, Attempt: 1, Result: Failed, RetryFollows: true}}}},
+				Now: 2*hour - 1, Agent: Agent{Holder: 7}, Roles: map[JobID]Role{"await": Bystander}, Journal: journal,
+				Facts: map[JobID]JobFacts{"await": {Ended: []Record{{Firing: hour, Attempt: 1, Result: Failed, RetryFollows: true}}}},
 			}).State.Rounds[0].Work[0]
 
 			assert.Equal(t, 2, next.Attempt, "attempt")

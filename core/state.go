@@ -26,6 +26,7 @@ type State struct {
 	QueuePosition Marks
 
 	// The following fields matter only after a reload, a loss of data, or a wrong clock.
+	Naming      Naming
 	Membership  Membership
 	Assignments Assignments
 	Fence       Fence
@@ -50,8 +51,8 @@ func (s State) clone() State {
 	return s
 }
 
-// Jobs returns the names of the jobs for which the state can cause a start or a record, sorted.
-func (s State) Jobs() []string {
+// Jobs returns the jobs for which the state can cause a start or a record, or to which it gives a name, sorted.
+func (s State) Jobs() []JobID {
 	jobs := slices.Clone(s.Membership.FirstJobs)
 	for _, w := range s.Rounds.all() {
 		jobs = append(jobs, w.Job)
@@ -62,6 +63,7 @@ func (s State) Jobs() []string {
 	for _, member := range slices.Concat(s.Membership.Joined, s.Membership.Left) {
 		jobs = append(jobs, member.Job)
 	}
+	jobs = append(jobs, s.Naming.jobs()...)
 	slices.Sort(jobs)
 	return slices.Compact(jobs)
 }
@@ -72,10 +74,10 @@ func (s *State) prune(delivered map[Outcome]bool, now Time) {
 	s.Receipts = slices.DeleteFunc(s.Receipts, func(r Receipt) bool { return r.At < now-receiptsKept })
 }
 
-// Mark pairs the name of a job with a time, such as one of the job's firings. Each field that holds marks says what the
+// Mark pairs a job with a time, such as one of the job's firings. Each field that holds marks says what the
 // time means.
 type Mark struct {
-	Job string
+	Job JobID
 	At  Time
 }
 
@@ -83,7 +85,7 @@ type Mark struct {
 type Marks []Mark
 
 // Of returns the time stored for a job, or 0.
-func (l Marks) Of(job string) Time {
+func (l Marks) Of(job JobID) Time {
 	if i := slices.IndexFunc(l, func(m Mark) bool { return m.Job == job }); i >= 0 {
 		return l[i].At
 	}
@@ -91,8 +93,8 @@ func (l Marks) Of(job string) Time {
 }
 
 // byJob returns the marks as a map.
-func (l Marks) byJob() map[string]Time {
-	instants := make(map[string]Time, len(l))
+func (l Marks) byJob() map[JobID]Time {
+	instants := make(map[JobID]Time, len(l))
 	for _, m := range l {
 		instants[m.Job] = m.At
 	}
@@ -100,7 +102,7 @@ func (l Marks) byJob() map[string]Time {
 }
 
 // set stores the time for a job, or removes the job's mark if the time is 0.
-func (l *Marks) set(job string, at Time) {
+func (l *Marks) set(job JobID, at Time) {
 	*l = slices.DeleteFunc(*l, func(m Mark) bool { return m.Job == job })
 	if at != 0 {
 		*l = append(*l, Mark{job, at})
@@ -108,7 +110,7 @@ func (l *Marks) set(job string, at Time) {
 }
 
 // setWithin is like set. It also drops the marks of jobs that have left a chain.
-func (l *Marks) setWithin(c *Chain, job string, at Time) {
+func (l *Marks) setWithin(c *Chain, job JobID, at Time) {
 	*l = slices.DeleteFunc(*l, func(m Mark) bool { return c.job(m.Job) == nil })
 	l.set(job, at)
 }

@@ -35,7 +35,7 @@ func (p *planner) changeTimetable() {
 }
 
 // scheduleCountsFrom returns the time at which this node had both loaded its timetable and stopped being
-// outvoted. An earlier time would let a renamed job repeat firings that ran under its old name.
+// outvoted. An earlier time would let a job repeat the firings of a job that it replaces.
 func (p *planner) scheduleCountsFrom() Time {
 	return min(max(p.chain.Loaded, p.in.OutvotedUntil), p.in.Now)
 }
@@ -45,7 +45,7 @@ func (p *planner) scheduleCountsFrom() Time {
 // distinguish these cases, so the schedule begins after the newest firing in the history.
 func (p *planner) beginState(since Time) Time {
 	c := p.chain
-	known := p.knownDecisions(c.jobNames()...)
+	known := p.knownDecisions(c.jobIDs()...)
 	switch {
 	case len(known) == 0:
 		p.state.NeverStarted = Spans{{1, since}}
@@ -188,7 +188,7 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 }
 
 // recordEachOf gives a job one record for each span of firings of the new timetable.
-func (p *planner) recordEachOf(job string, spans Spans, v verdict) {
+func (p *planner) recordEachOf(job JobID, spans Spans, v verdict) {
 	for _, firings := range spans {
 		p.recordFiringsOf(job, firings, firings.count(p.chain.Timetable), v)
 	}

@@ -27,9 +27,9 @@ func (w *world) command(name string, args []string) {
 	case "node":
 		w.addNode(args[0])
 	case "job":
-		w.define(w.parseJob(args[0], args[1:]))
+		w.define(w.parseJob(JobID(args[0]), args[1:]))
 	case "remove":
-		w.jobs = slices.DeleteFunc(w.jobs, func(j *testJob) bool { return j.Name == args[0] })
+		w.jobs = slices.DeleteFunc(w.jobs, func(j *testJob) bool { return j.ID == JobID(args[0]) })
 	case "cpu-slots":
 		w.cpuSlots = w.parseNumber(args[0])
 	case "load":
@@ -44,10 +44,10 @@ func (w *world) command(name string, args []string) {
 		w.owners = args
 		w.clusterChanged()
 	case "pause":
-		w.pauses[args[0]] = append(w.pauses[args[0]], Span{w.now, w.parseTime(args[2]) - 1})
+		w.pauses[JobID(args[0])] = append(w.pauses[JobID(args[0])], Span{w.now, w.parseTime(args[2]) - 1})
 		w.clusterChanged()
 	case "cancel":
-		w.cancel(args[0])
+		w.cancel(JobID(args[0]))
 	case "replicate":
 		w.replicate(slices.Contains(args, "inferred"))
 	case "backup":
@@ -120,19 +120,19 @@ func (w *world) named(names []string) []*node {
 	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return len(names) > 0 && !slices.Contains(names, n.name) })
 }
 
-func (w *world) parseJob(name string, settings []string) *testJob {
-	j := &testJob{Job: Job{Name: name, Deadline: 30_000}, every: 1, maxWaiting: 1000}
+func (w *world) parseJob(name JobID, settings []string) *testJob {
+	j := &testJob{Job: Job{ID: name, Deadline: 30_000}, every: 1, maxWaiting: 1000}
 	for _, setting := range settings {
 		key, value, _ := strings.Cut(setting, "=")
 		switch key {
 		case "every":
 			j.every = hours(w.parseDuration(value) / hour)
 		case "after":
-			j.After = strings.Split(value, ",")
+			j.After = Names{}.IDs(strings.Split(value, ","))
 		case "from":
-			j.Sources = strings.Split(value, ",")
+			j.Sources = Names{}.IDs(strings.Split(value, ","))
 			for _, source := range w.jobs {
-				source.IsSource = source.IsSource || slices.Contains(j.Sources, source.Name)
+				source.IsSource = source.IsSource || slices.Contains(j.Sources, source.ID)
 			}
 		case "polls":
 			j.Retry.Polls, j.Retry.Interrupted = true, true
@@ -200,9 +200,9 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 // parseRequest reads ACTION JOB [FIRING [if-not-repeated] [again [with]] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
-	q := Request{Action: actions[args[0]], Job: args[1], At: w.now, Again: slices.Contains(args, "again")}
+	q := Request{Action: actions[args[0]], Job: JobID(args[1]), At: w.now, Again: slices.Contains(args, "again")}
 	if slices.Contains(args, "with") {
-		q.With = []string{q.Job}
+		q.With = []JobID{q.Job}
 	}
 	if slices.Contains(args, "if-not-repeated") {
 		q.IfRevision = new(Round).Revision()
@@ -217,11 +217,11 @@ func (w *world) parseRequest(args []string) Request {
 			continue
 		}
 		result, requestedAt, isRecorded := strings.Cut(text, "@")
-		put(&q.Ended, job, results[result])
+		put(&q.Ended, JobID(job), results[result])
 		if isRecorded && requestedAt != "" {
-			put(&q.EndedRequestedAt, job, w.parseTime(requestedAt))
+			put(&q.EndedRequestedAt, JobID(job), w.parseTime(requestedAt))
 		} else if isRecorded {
-			put(&q.EndedRequestedAt, job, 0)
+			put(&q.EndedRequestedAt, JobID(job), 0)
 		}
 	}
 	return q
@@ -268,7 +268,7 @@ func formatRun(r Run, first Time) string {
 	if r.Attempt > 1 {
 		return fmt.Sprintf("%s %s attempt %d", r.Job, firings, r.Attempt)
 	}
-	return r.Job + " " + firings
+	return string(r.Job) + " " + firings
 }
 
 func formatOutcome(o Outcome) string {

@@ -28,9 +28,9 @@ type testAgent struct {
 	PresenceTracker
 	loop      *Loop
 	sleep     Time
-	loaded    map[string]*testJob
-	chains    map[string]*Chain
-	fallbacks map[string]Fallback
+	loaded    map[JobID]*testJob
+	chains    map[JobID]*Chain
+	fallbacks map[JobID]Fallback
 	memory    map[string][]byte
 	outvoted  Time
 
@@ -58,7 +58,7 @@ func (n *node) boot() {
 	n.testAgent = testAgent{
 		PresenceTracker: PresenceTracker{SuspectAfter: 3000, SilentAfter: 15_000, GoneAfter: 24 * hour},
 		loop:            NewLoop(n.holder, n, slices.Collect(maps.Values(n.journal)), n.clock()),
-		fallbacks:       make(map[string]Fallback), memory: make(map[string][]byte),
+		fallbacks:       make(map[JobID]Fallback), memory: make(map[string][]byte),
 	}
 	if n.lastContact != 0 {
 		n.loop.InheritContact(n.uptime-n.lastContact, n.clock())
@@ -68,23 +68,23 @@ func (n *node) boot() {
 
 func (n *node) load() {
 	before := n.chains
-	n.loaded, n.chains = make(map[string]*testJob), make(map[string]*Chain)
+	n.loaded, n.chains = make(map[JobID]*testJob), make(map[JobID]*Chain)
 	for _, jobs := range n.linkJobs() {
 		first := jobs[0]
 		c := &Chain{
-			Key: n.lane.Key(first.Name), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
+			Key: n.lane.Key(first.ID), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
 			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting, Splay: first.splay, NeedsNoMajority: first.preferLeader,
 		}
-		if old := before[first.Name]; old != nil && old.Timetable == c.Timetable {
+		if old := before[first.ID]; old != nil && old.Timetable == c.Timetable {
 			c.Loaded, c.Previous = old.Loaded, old.Previous
 		} else if old != nil {
 			c.Previous = old.Timetable
 		}
 		for _, j := range jobs {
 			c.Jobs = append(c.Jobs, &j.Job)
-			n.loaded[j.Name] = j
+			n.loaded[j.ID] = j
 		}
-		n.chains[first.Name] = c
+		n.chains[first.ID] = c
 	}
 	n.loop.Configure(slices.Collect(maps.Values(n.chains)), map[string]int{"db": 1, NodeLimit("cpu"): n.cpuSlots}, n.clock())
 }
@@ -120,13 +120,13 @@ func (n *node) ask(q Request) {
 	}
 }
 
-func (n *node) OutvotedUntil() Time           { return n.outvoted }
-func (n *node) Fallback(name string) Fallback { return n.fallbacks[name] }
-func (n *node) RecordDelay() Time             { return 0 }
-func (n *node) Holders(Time) []Holder         { return nil }
+func (n *node) OutvotedUntil() Time          { return n.outvoted }
+func (n *node) Fallback(name JobID) Fallback { return n.fallbacks[name] }
+func (n *node) RecordDelay() Time            { return 0 }
+func (n *node) Holders(Time) []Holder        { return nil }
 
 // Alternates lists the nodes by name.
-func (n *node) Alternates(string) (all Alternates) {
+func (n *node) Alternates(JobID) (all Alternates) {
 	for _, other := range n.nodes {
 		if !other.drained {
 			all.Nodes = append(all.Nodes, other.name)
@@ -138,7 +138,7 @@ func (n *node) Alternates(string) (all Alternates) {
 	return all
 }
 
-func (n *node) Role(chain, _ string) Role {
+func (n *node) Role(chain string, _ JobID) Role {
 	switch {
 	case LaneOf(chain) != Shared:
 		return Owner
@@ -154,7 +154,7 @@ func (n *node) Role(chain, _ string) Role {
 
 // Facts has the records of other nodes only for runs in the lane Alone, and only while both are connected, or if
 // the node is still heard. So the transcripts show that nothing else depends on records arriving.
-func (n *node) Facts(_ Lane, job string) JobFacts {
+func (n *node) Facts(_ Lane, job JobID) JobFacts {
 	facts := JobFacts{Pauses: n.pauses[job]}
 	for _, other := range n.nodes {
 		if other == n || other.audible() {
@@ -280,7 +280,7 @@ func (n *node) start(s Start) {
 		r.result = Failed
 	}
 	if LaneOf(s.Chain) == Alone {
-		r.AloneSince = n.fallbacks[Name(s.Chain)].AloneSince(n.loop, s)
+		r.AloneSince = n.fallbacks[JobOf(s.Chain)].AloneSince(n.loop, s)
 	} else {
 		n.journal[s.Run] = s.Entry
 	}
@@ -341,7 +341,7 @@ func (n *node) finishWrites(replyArrives bool) {
 		if swapped {
 			n.store[w.key] = w.next
 		} else {
-			n.print(n, "conflict", "on "+Name(w.key))
+			n.print(n, "conflict", "on "+string(JobOf(w.key)))
 		}
 		if swapped && replyArrives {
 			n.loop.Stored(w.key, n.clock())

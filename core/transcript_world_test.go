@@ -23,7 +23,7 @@ type world struct {
 	owners      []string
 	jobs        []*testJob // in the files, which the nodes may not have loaded yet
 	cpuSlots    int        // the size of the limit cpu in the files
-	pauses      map[string][]Span
+	pauses      map[JobID][]Span
 	runs        []*testRun
 
 	store, backup map[string][]byte
@@ -60,7 +60,7 @@ type testRun struct {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, cpuSlots: 1, pauses: make(map[string][]Span), store: make(map[string][]byte)}
+	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, cpuSlots: 1, pauses: make(map[JobID][]Span), store: make(map[string][]byte)}
 	w.acknowledged = make(map[Holder]Time)
 	w.addNode("a")
 	w.addNode("b")
@@ -87,7 +87,7 @@ func (w *world) print(n *node, what, about string) {
 
 // define adds or replaces a job. It comes last, and so after the jobs that it follows.
 func (w *world) define(j *testJob) {
-	w.jobs = append(slices.DeleteFunc(w.jobs, func(old *testJob) bool { return old.Name == j.Name }), j)
+	w.jobs = append(slices.DeleteFunc(w.jobs, func(old *testJob) bool { return old.ID == j.ID }), j)
 }
 
 // linkJobs divides the jobs into chains, each with its first jobs first and in the order of their names.
@@ -96,7 +96,7 @@ func (w *world) linkJobs() (chains [][]*testJob) {
 		var joined []*testJob
 		var others [][]*testJob
 		for _, c := range chains {
-			if slices.ContainsFunc(c, func(before *testJob) bool { return slices.Contains(j.After, before.Name) }) {
+			if slices.ContainsFunc(c, func(before *testJob) bool { return slices.Contains(j.After, before.ID) }) {
 				joined = append(joined, c...)
 			} else {
 				others = append(others, c)
@@ -108,7 +108,7 @@ func (w *world) linkJobs() (chains [][]*testJob) {
 		if j.isStep() {
 			return "~"
 		}
-		return j.Name
+		return string(j.ID)
 	}
 	for _, c := range chains {
 		slices.SortStableFunc(c, func(a, b *testJob) int { return strings.Compare(order(a), order(b)) })
@@ -171,7 +171,7 @@ func (w *world) replicate(inferred bool) {
 	w.clusterChanged()
 }
 
-func (w *world) cancel(job string) {
+func (w *world) cancel(job JobID) {
 	for _, r := range w.runs {
 		if r.run.Job == job && r.Result == 0 {
 			r.node.loop.PreventRetry(r.run)

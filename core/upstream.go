@@ -79,7 +79,7 @@ func (c *Chain) upstreamOfEditedStep(r *Round, step *Work, j *Job) upstream {
 	return u
 }
 
-func (c *Chain) isDisabled(job string) bool {
+func (c *Chain) isDisabled(job JobID) bool {
 	j := c.job(job)
 	return j != nil && j.Disabled
 }
@@ -89,7 +89,7 @@ func (w *Work) wasEdited(j *Job) bool { return w.AfterSum != 0 && w.AfterSum != 
 
 // AfterSum returns a checksum of a Job.After list that does not depend on the order of the names. It is 0 only
 // for an empty list.
-func AfterSum(after []string) (sum uint32) {
+func AfterSum(after []JobID) (sum uint32) {
 	const sums = 1<<21 - 1 // A checksum takes three bytes in a state.
 	for _, name := range after {
 		h := fnv.New32a()
@@ -104,7 +104,7 @@ func AfterSum(after []string) (sum uint32) {
 // that reaches it.
 func (c *Chain) queueLength(rounds Rounds, j *Job) (n int) {
 	for i := range rounds {
-		w := c.work(&rounds[i], j.Name)
+		w := c.work(&rounds[i], j.ID)
 		if w != nil && w.IsWaitingFirstAttempt() && c.upstreamOf(&rounds[i], w, j).settled {
 			n++
 		}
@@ -122,7 +122,7 @@ func (c *Chain) isOutOfReach(r *Round, step *Work) bool {
 	if j == nil || j.AllDone {
 		return false
 	}
-	return slices.ContainsFunc(j.After, func(name string) bool {
+	return slices.ContainsFunc(j.After, func(name JobID) bool {
 		before := c.work(r, name)
 		return before != nil && before.IsWaitingFirstAttempt()
 	})

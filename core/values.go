@@ -15,7 +15,7 @@ const (
 
 // Source says where a run finds the values of an earlier job.
 type Source struct {
-	Job    string
+	Job    JobID
 	Status SourceStatus
 	Record string // the ID of the record, if Status is Recorded
 }
@@ -29,11 +29,11 @@ const (
 	Recorded                       // this node has the record of the job's last attempt
 	NotArrived                     // this node lacks that record, or has only an inferred one
 	NeverKnown                     // the last attempt was lost or replaced, so it has left no values
-	NotInRound                     // the round began without the job, for example under its former name
+	NotInRound                     // the round began without the job
 )
 
 // sourceOf returns the Source for a job that precedes a step.
-func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Source {
+func (c *Chain) sourceOf(r *Round, step *Work, job JobID, facts JobFacts) Source {
 	w := c.work(r, job)
 	isFinal := func(record *Record) bool { return record.Result != 0 && !record.RetryFollows }
 	wanted := isFinal
@@ -127,7 +127,7 @@ func (c *Chain) newestRecord(facts JobFacts, firing Time, wanted func(*Record) b
 }
 
 // sourcesOf returns the given sources of work. Work outside of a round has none.
-func (c *Chain) sourcesOf(r *Round, w *Work, jobs []string, facts map[string]JobFacts) (sources []Source) {
+func (c *Chain) sourcesOf(r *Round, w *Work, jobs []JobID, facts map[JobID]JobFacts) (sources []Source) {
 	if r.Firing == 0 {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (c *Chain) sourcesOf(r *Round, w *Work, jobs []string, facts map[string]Job
 
 // awaitedRecords returns the jobs whose records work still needs. A poll that a person has started needs the record of
 // an earlier attempt, because that record has the values of the start.
-func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[string]JobFacts) []string {
+func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[JobID]JobFacts) []JobID {
 	jobs := notArrived(c.sourcesOf(r, w, j.Sources, facts))
 	isLaterPoll := j.Retry.Polls && w.isRetry()
 	mayHaveSetValues := j.HasParameters && w.RequestedAt != 0
@@ -147,13 +147,13 @@ func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[string]JobFa
 		return jobs
 	}
 	hasStarted := func(record *Record) bool { return record.RequestedAt == w.RequestedAt && record.Started != 0 }
-	if c.newestRecord(facts[j.Name], r.Firing, hasStarted) == nil {
-		jobs = append(jobs, j.Name)
+	if c.newestRecord(facts[j.ID], r.Firing, hasStarted) == nil {
+		jobs = append(jobs, j.ID)
 	}
 	return jobs
 }
 
-func notArrived(sources []Source) (jobs []string) {
+func notArrived(sources []Source) (jobs []JobID) {
 	for _, s := range sources {
 		if s.Status == NotArrived {
 			jobs = append(jobs, s.Job)

@@ -2,15 +2,16 @@ package core
 
 // Run identifies one attempt of a job in a state. Its field names are stored in journals.
 type Run struct {
-	Chain, Job string
-	Firing     Time
-	Request    uint64
-	Attempt    int
+	Chain   string
+	Job     JobID
+	Firing  Time
+	Request uint64
+	Attempt int
 }
 
 // Work is the current attempt of one job in a round. A retry takes the place of the attempt before it.
 type Work struct {
-	Job     string
+	Job     JobID
 	Attempt int // from 1
 	Phase   Phase
 

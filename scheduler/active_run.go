@@ -28,9 +28,9 @@ type supervisor struct {
 	plan     *jobTable
 	outcomes *recorder
 
-	byRun    map[core.Run]*activeRun // the runs in the journal
-	asked    map[uint64]*activeRun   // manual starts that wait for their grant, by request
-	unwanted map[string]cancellation // cancellations to apply to each job's next grant
+	byRun    map[core.Run]*activeRun     // the runs in the journal
+	asked    map[uint64]*activeRun       // manual starts that wait for their grant, by request
+	unwanted map[core.JobID]cancellation // cancellations to apply to each job's next grant
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
@@ -140,7 +140,7 @@ func (s *supervisor) add(e *trackedJob, job *jobspec.Job, record history.Run) *a
 func (s *supervisor) remove(active *activeRun) {
 	e := active.tracked
 	e.activeRuns = slices.DeleteFunc(e.activeRuns, func(other *activeRun) bool { return other == active })
-	if e.job == nil && s.plan.byName[e.name] == e {
+	if e.job == nil && s.plan.byID[e.id] == e {
 		s.plan.remove(e)
 	}
 	if e.chain != nil {
@@ -186,7 +186,7 @@ func (s *supervisor) cancelAll() {
 	if s.phase == phaseQuiesced {
 		s.phase = phaseStopped
 	}
-	for _, e := range s.plan.byName {
+	for _, e := range s.plan.byID {
 		for _, active := range e.activeRuns {
 			s.stop(active, errShutdown)
 		}
@@ -214,7 +214,7 @@ func (d *Dispatcher) CancelRun(ctx context.Context, name, id, via string) error 
 	isOther := func(active *activeRun) bool { return id != "" && active.record.ID != id }
 	activeRuns := slices.DeleteFunc(slices.Clone(d.runs.activeRunsNamed(name)), isOther)
 	switch {
-	case len(activeRuns) == 0 && d.plan.byName[name] == nil:
+	case len(activeRuns) == 0 && d.plan.tracked(name) == nil:
 		return ErrUnknownJob
 	case len(activeRuns) == 0:
 		return ErrNotRunning
@@ -242,13 +242,14 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	if err := d.plan.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // the job need not be able to run here
 		return err
 	}
-	c, err := d.plan.byName[name].chain, ErrNoRetry
+	e := d.plan.tracked(name)
+	c, err := e.chain, ErrNoRetry
 	for _, key := range slices.Backward(c.keys()) { // the chain's current lane comes last; its copy may be outdated
-		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.IsWaitingRetry() }
+		waits := func(r core.Round) bool { w := r.Of(e.id); return w != nil && w.IsWaitingRetry() }
 		if (key != c.key() || c.inFallback()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
 			continue
 		}
-		switch d.requests.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: name}, new(decision)) {
+		switch d.requests.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: e.id}, new(decision)) {
 		case core.Accepted:
 			err = nil
 		case core.Unconfirmed:
@@ -262,7 +263,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 // active run yet.
 func (s *supervisor) cancelSuccessor(replaced *activeRun, cause cancelError) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
-		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Kind != core.CatchUp {
+		if w := r.Of(replaced.tracked.id); w != nil && w.IsWaitingFirstAttempt() && w.Kind != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
 		}
 	}
@@ -272,7 +273,7 @@ func (s *supervisor) cancelSuccessor(replaced *activeRun, cause cancelError) {
 func (d *Dispatcher) IsRunning(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.byName[name]
+	e := d.plan.tracked(name)
 	return e != nil && len(e.activeRuns) > 0
 }
 

@@ -30,6 +30,7 @@ type Approval struct {
 	Reason  string // an optional explanation
 	// IfUnchanged makes the decision conditional, unless it is empty. See Chain.Fingerprints.
 	IfUnchanged string
+	Sees        func(job string) bool // the argument with which that fingerprint was made
 }
 
 // text describes the decision, its author and its reason.
@@ -67,7 +68,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if err := cs.plan.startable(a.Job); err != nil {
 		return at, err
 	}
-	e := cs.plan.byName[a.Job]
+	e := cs.plan.tracked(a.Job)
 	if !e.job.Approval {
 		return at, ErrNoApproval
 	}
@@ -79,7 +80,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if a.At.IsZero() || (step.State != StepWaiting && !q.Again) { // The core would refuse it too.
 		return a.At, cs.notWaiting(e, a.At)
 	}
-	if err := cs.checkUnchanged(a.Job, a.At, a.IfUnchanged); err != nil {
+	if err := cs.checkUnchanged(a.Job, a.At, a.IfUnchanged, a.Sees); err != nil {
 		return a.At, err
 	}
 	if a.IfUnchanged != "" { // The local copy of the state may be out of date, so the core checks again.
@@ -103,14 +104,14 @@ func (cs Chains) oldestToDecide(open *openRounds, e *trackedJob) time.Time {
 	if reached := cs.inspector.awaiting(open, e); len(reached) > 0 {
 		return reached[0].At
 	}
-	return timeOf(open.Rounds.OldestWaiting(e.name))
+	return timeOf(open.Rounds.OldestWaiting(e.id))
 }
 
 // requestFor returns the request for a decision, and the record to write if the request is accepted.
 func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, history.Run) {
-	run := open.runOf(a.Job, millis(a.At))
+	run := open.runOf(cs.plan.names().ID(a.Job), millis(a.At))
 	gate := cs.plan.jobFor(run)
-	q := core.Request{Action: core.Reject, Chain: run.Chain, Job: a.Job, Firing: run.Firing}
+	q := core.Request{Action: core.Reject, Chain: run.Chain, Job: run.Job, Firing: run.Firing}
 	if a.Granted {
 		q.Action = core.Approve
 	}
@@ -125,7 +126,7 @@ func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, histor
 		}
 	}
 	record := a.record(gate.OnReject, cs.now())
-	if w := open.Rounds.At(run.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // Before a reload, the step may have been a command with failed attempts.
+	if w := open.Rounds.At(run.Firing).Of(run.Job); w != nil && w.Phase == core.Waiting { // Before a reload, the step may have been a command with failed attempts.
 		record.Attempt = w.Attempt
 	}
 	return q, record
@@ -175,7 +176,7 @@ func (cs Chains) stateLacksApproval(a *Approval) bool {
 		return false
 	}
 	open := cs.plan.openRounds(e.chain)
-	at := cmp.Or(a.At.UTC(), timeOf(open.Rounds.OldestWaiting(a.Job)))
+	at := cmp.Or(a.At.UTC(), timeOf(open.Rounds.OldestWaiting(e.id)))
 	if at.IsZero() || !cs.inspector.showRounds(open).Step(a.Job, at).AwaitsApproval {
 		return false
 	}

@@ -23,7 +23,7 @@ func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.Sta
 		return false
 	}
 	if s.Progress.IsNew() && c.loaded <= since+backendChangeLimit && role != core.Bystander {
-		last := millis(p.newestFiring(p.byName[c.name].job, c.loaded))
+		last := millis(p.newestFiring(p.tracked(c.name).job, c.loaded))
 		if last != 0 && c.table.Prev(c.loaded) > last {
 			s.Progress = core.Progress{Timetable: c.table.Sum, Since: last, Decided: last, Next: c.table.Next(last)}
 			since = max(since, c.loaded)
@@ -75,7 +75,7 @@ func (s *recorder) leave(c *jobChain) {
 		if e.job.SwitchedOff() || hasOtherOwner {
 			continue
 		}
-		for _, span := range s.pendingFirings(c, &state, e.name) {
+		for _, span := range s.pendingFirings(c, &state, e.id) {
 			if s.roles.Pauses(e.name).Has(span.Last) {
 				continue
 			}
@@ -87,7 +87,7 @@ func (s *recorder) leave(c *jobChain) {
 }
 
 // pendingFirings returns the firings of a first job that wait in a round, or that no plan has seen yet.
-func (s *recorder) pendingFirings(c *jobChain, state *core.State, job string) (pending []core.Span) {
+func (s *recorder) pendingFirings(c *jobChain, state *core.State, job core.JobID) (pending []core.Span) {
 	for _, r := range state.Rounds {
 		w := r.Of(job)
 		if w == nil || w.Request != 0 || w.Attempt != 1 {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -17,6 +18,7 @@ import (
 // jobChain is the state of a jobspec.Chain in the dispatcher.
 type jobChain struct {
 	name    string        // the alphabetically first name among the first jobs
+	id      core.JobID    // the alphabetically first ID among them, which names the states
 	members []*trackedJob // the first jobs and then the steps, in dependency order
 	firsts  []*trackedJob
 	lane    core.Lane     // the lane for new firings, except during a fallback
@@ -30,14 +32,14 @@ type jobChain struct {
 	stopsWaiting                bool // it no longer waits for the shared store before it falls back
 }
 
-func (c *jobChain) key() string { return c.lane.Key(c.name) }
+func (c *jobChain) key() string { return c.lane.Key(c.id) }
 
 // keys returns the chain's key in every lane, starting with its current lane.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
 	for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
 		if l != c.lane {
-			keys = append(keys, l.Key(c.name))
+			keys = append(keys, l.Key(c.id))
 		}
 	}
 	return keys
@@ -53,11 +55,12 @@ func (p *jobTable) link(jobs []*jobspec.Job) {
 	for i, chain := range chains {
 		c := &jobChain{name: chain.Name, splay: chain.SplayOn(p.node())}
 		for _, job := range chain.Members {
-			e := p.byName[job.Name]
+			e := p.tracked(job.Name)
 			e.chain = c
 			c.members = append(c.members, e)
 		}
 		c.firsts = slices.Clip(c.members[:len(chain.Firsts)])
+		c.id = slices.MinFunc(c.firsts, func(a, b *trackedJob) int { return cmp.Compare(a.id, b.id) }).id
 		p.chains[i] = c
 	}
 }
@@ -137,18 +140,22 @@ func (f firings) Count(after, upTo core.Time) int64 {
 }
 
 // rulesOf converts the job to the settings that package core needs.
-func rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
+func (p *jobTable) rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
+	names := p.names()
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{
-		Name: j.Name, Disabled: j.SwitchedOff() || l == localLane && j.Excluded && !j.IsStep(), Unable: !j.Enabled || j.Excluded && !j.Approval,
-		After: j.After, AllDone: j.TriggerRule == jobspec.AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == jobspec.RejectSkip,
+		ID: names.ID(j.Name), Disabled: j.SwitchedOff() || l == localLane && j.Excluded && !j.IsStep(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		After: names.IDs(j.After), AllDone: j.TriggerRule == jobspec.AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == jobspec.RejectSkip,
 		Deadline: ms(deadlineOf(j)), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
 		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),
 		Retry:        core.Retry{Maximum: j.Retry.Maximum, InitialDelay: ms(j.Retry.InitialDelay), MaximumDelay: ms(j.Retry.MaximumDelay), Multiplier: j.Retry.Multiplier, Jitter: j.Retry.Jitter},
 		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
 		ContactLimit: contactLimitOf(j, l), PreferLeader: j.ClusterPolicy == election.PreferLeader,
 	}
-	out.Sources, out.IsSource, out.HasParameters = j.Sources(), j.IsSource, len(j.Parameters) > 0
+	out.Sources, out.IsSource, out.HasParameters = names.IDs(j.Sources()), j.IsSource, len(j.Parameters) > 0
+	if l == sharedLane {
+		out.NamingKey = names.Naming(j.Name).Key
+	}
 	out.Retry.Polls = j.Poll != nil
 	out.Retry.Elsewhere = j.RetriesElsewhere()
 	out.Retry.Interrupted = retriesInterrupted(j, l)

@@ -39,21 +39,6 @@ type Chains struct {
 	inspector *inspector
 	requests  *requests
 	manual    *manualStarts
-
-	sees func(job string) bool // see VisibleTo; nil sees all jobs
-}
-
-// VisibleTo returns Chains whose Round omits the runs under a job's former name, unless sees accepts that name or is nil.
-func (cs Chains) VisibleTo(sees func(job string) bool) Chains {
-	cs.sees = sees
-	return cs
-}
-
-func (cs Chains) visibleFormerName(job string) string {
-	if former := cs.plan.formerName(job); cs.sees == nil || cs.sees(former) {
-		return former
-	}
-	return ""
 }
 
 // Round returns one round of the named DAG or of the named job's chain, or the newest round if at is zero. An
@@ -73,7 +58,7 @@ func (cs Chains) round(name string, at time.Time, archived ...history.Record) (c
 	}
 	open := cs.plan.openRounds(e.chain)
 	shown := cs.inspector.showRounds(open)
-	shown.Records.Older, shown.Records.FormerName = archived, cs.visibleFormerName
+	shown.Records.Older = archived
 
 	c = Chain{First: e.chain.members[0].name, At: at.UTC(), Rounds: shown.Rounds(at.UTC(), e.job.RetainRounds)}
 	if at.IsZero() && len(c.Rounds) > 0 {
@@ -88,7 +73,7 @@ func (cs Chains) round(name string, at time.Time, archived ...history.Record) (c
 		step := Step{Job: member.job, Awaiting: cs.inspector.awaiting(open, member)}
 		if known {
 			step.Step = *shown.Step(member.name, c.At)
-			step.Job = cs.plan.jobFor(open.runOf(member.name, millis(c.At)))
+			step.Job = cs.plan.jobFor(open.runOf(member.id, millis(c.At)))
 		}
 		if known && member.job.UsesLimits() && cs.inspector.manualStartWaits(open, member, c.At) {
 			repeat := "a repeat is " + cmp.Or(shown.SlotWait(member.name), "about to start")
@@ -133,7 +118,7 @@ func (p *jobTable) succeededUpTo(e *trackedJob) (upTo time.Time) {
 func (cs Chains) NextAttempt(r *history.Run) time.Time {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	e := cs.plan.configured(r.Job)
+	e := cs.plan.ofRun(r)
 	if e == nil || r.Outcome != history.Lost || r.Inferred { // For a lost run, RetryAt is certain only in an inferred record.
 		return r.RetryAt
 	}

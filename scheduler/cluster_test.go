@@ -625,7 +625,7 @@ func TestReloadDuringAGrant(t *testing.T) {
 					t.Errorf("starts %v, missed %v", starts, missed)
 				}
 				assert.Len(t, h.Jobs(), len(jobs), "listed jobs")
-				assert.Len(t, h.plan.byName, len(jobs), "entries of the plan")
+				assert.Len(t, h.plan.byID, len(jobs), "entries of the plan")
 				assert.Empty(t, h.plan.kept, "entries kept from the previous plan")
 			})
 		})

@@ -68,7 +68,7 @@ func (r *decisionRing) newest() *Decided {
 func (d *Dispatcher) Decisions(name string) []Decided {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.byName[name]
+	e := d.plan.tracked(name)
 	if e == nil {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 // result of Decisions, the annotations persist across restarts and include skips by the job's owner.
 func (d *Dispatcher) Skips(name string, annotations []history.Annotation) []Decided {
 	d.mu.Lock()
-	node := d.plan.nodeFilter(d.plan.recorded(name).lastJob)
+	node := d.plan.nodeFilter(d.plan.recorded(d.plan.names().ID(name)).lastJob)
 	d.mu.Unlock()
 	return SkipsOn(node, annotations)
 }

@@ -24,10 +24,10 @@ func (p *jobTable) keepDelayed(inOutage bool) {
 	if p.delayedKept {
 		return
 	}
-	all := make(map[string]scheduleTime)
+	all := make(map[core.JobID]scheduleTime)
 	for _, c := range p.chains {
 		if c.mayRunAlone() {
-			all[c.name] = scheduleTime{c.table.Sum, c.fallback.Handled(p.loop, p.chainIn(c, sharedLane))}
+			all[c.id] = scheduleTime{c.table.Sum, c.fallback.Handled(p.loop, p.chainIn(c, sharedLane))}
 		}
 	}
 	p.saveScheduleTimes(delayedValue, all)
@@ -36,10 +36,10 @@ func (p *jobTable) keepDelayed(inOutage bool) {
 
 // restoreDelayed loads the times that the previous agent saved with keepDelayed.
 func (p *jobTable) restoreDelayed() {
-	var all map[string]scheduleTime
+	var all map[core.JobID]scheduleTime
 	_ = json.Unmarshal(p.history.LocalKV.Get(delayedValue), &all) // there is usually none
 	for _, c := range p.chains {
-		if saved := all[c.name]; saved.Sum == c.table.Sum {
+		if saved := all[c.id]; saved.Sum == c.table.Sum {
 			c.delayedAfter = min(saved.Since, c.loaded)
 		}
 		c.mayHaveDelayed = !p.durable && c.delayedAfter == 0
@@ -65,7 +65,7 @@ func (d *Dispatcher) endWait(selects func(*jobChain) bool) {
 func (d *Dispatcher) startRescheduled(next Plan) {
 	jobs := make(map[string]*jobspec.Job, len(next.Jobs))
 	for _, job := range next.Jobs {
-		jobs[job.Name] = job
+		jobs[job.Name], jobs[job.RenamedFrom] = job, job
 	}
 	d.endWait(func(c *jobChain) bool {
 		job := jobs[c.name]
@@ -85,12 +85,12 @@ func (d *Dispatcher) startBeforeHandover() {
 // startDelayed ends the wait for the shared store, because the agent is about to stop. Firings that have to start in
 // turn keep their chain in the fallback lane until finishDelayed releases it.
 func (d *Dispatcher) startDelayed() {
-	d.plan.finishing = make(map[string]bool)
+	d.plan.finishing = make(map[core.JobID]bool)
 	d.endWait(func(*jobChain) bool { return true })
 	for _, c := range d.plan.chains {
-		if c.inFallback() && d.loop.HasDelayedFirings(c.name) {
-			c.fallback.Close(d.loop, c.name)
-			d.plan.finishing[c.name] = true
+		if c.inFallback() && d.loop.HasDelayedFirings(c.id) {
+			c.fallback.Close(d.loop, c.id)
+			d.plan.finishing[c.id] = true
 		}
 	}
 }
@@ -110,8 +110,8 @@ func (d *Dispatcher) leaveDelayed() {
 // there was such a chain.
 func (p *jobTable) finishDelayed() bool {
 	before := len(p.finishing)
-	maps.DeleteFunc(p.finishing, func(name string, _ bool) bool {
-		return p.phase != phaseQuiesced || !p.loop.HasDelayedFirings(name)
+	maps.DeleteFunc(p.finishing, func(chain core.JobID, _ bool) bool {
+		return p.phase != phaseQuiesced || !p.loop.HasDelayedFirings(chain)
 	})
 	if len(p.finishing) == before {
 		return false
@@ -122,7 +122,7 @@ func (p *jobTable) finishDelayed() bool {
 
 // isFinishing reports whether a stopping agent still starts the delayed firings in a state.
 func (p *jobTable) isFinishing(key string) bool {
-	return core.LaneOf(key) == fallbackLane && p.finishing[core.Name(key)]
+	return core.LaneOf(key) == fallbackLane && p.finishing[core.JobOf(key)]
 }
 
 // abandons reports whether this agent is stopping, and no agent will continue the work in a state.

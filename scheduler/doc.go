@@ -10,7 +10,7 @@
 // listed above it.
 //
 //	clusterView   tracks whether the other nodes and the store are reachable    cluster_view.go
-//	jobTable      holds the configured jobs, grouped into chains                plan*.go, chain.go
+//	jobTable      holds the configured jobs, grouped into chains                plan*.go, chain.go, names.go
 //	roles         gives the loop this node's roles and facts from the history   roles*.go, facts.go
 //	inspector     collects the status of jobs and rounds for package display    inspector.go, status.go
 //	recorder      adds the records that package outcome builds to the history   recorder*.go

@@ -32,7 +32,7 @@ func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 
 // recordsOf returns the recent records of a chain.
 func (p *jobTable) recordsOf(c *jobChain) *round.Records {
-	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox, FormerName: p.formerName}
+	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox}
 	if c.lane != sharedLane {
 		records.Recent, records.NodeFilter = p.history.Host(p.node()), p.node()
 	}
@@ -102,7 +102,18 @@ func (r pastRound) isFirstPass(requestedAt time.Time) bool {
 }
 
 // describeIn adds the results of the round to a request that may reopen it.
-func (r pastRound) describeIn(q *core.Request) { q.Ended, q.EndedRequestedAt = r.results() }
+func (r pastRound) describeIn(q *core.Request) {
+	ended, sources := r.results()
+	q.Ended, q.EndedRequestedAt = byID(ended, r.history.Names()), byID(sources, r.history.Names())
+}
+
+func byID[T any](byName map[string]T, names core.Names) map[core.JobID]T {
+	converted := make(map[core.JobID]T, len(byName))
+	for name, value := range byName {
+		converted[names.ID(name)] = value
+	}
+	return converted
+}
 
 // results returns core.Request.Ended and EndedRequestedAt. Only a job with evidence of a success lets the steps after
 // it run.
@@ -167,7 +178,7 @@ func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Resu
 }
 
 // stoppedAt reports whether the round stopped at an approval: its dependencies were satisfied, but the steps
-// after it did not start. This can happen if a reload renamed the approval or too many rounds were waiting.
+// after it did not start. This can happen if a reload replaced the approval or too many rounds were waiting.
 func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (stopped bool) {
 	missed := r.Miss(gate.Name, r.at)
 	for _, before := range gate.After {

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -15,8 +14,8 @@ import (
 // This file copies records and pauses from the history for the core, which decides what they mean.
 
 // Facts implements core.Cluster.
-func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
-	e := r.plan.byName[job]
+func (r *roles) Facts(l core.Lane, job core.JobID) core.JobFacts {
+	e := r.plan.byID[job]
 	if e == nil {
 		return r.factsOfRemovedJob(l, job)
 	}
@@ -28,14 +27,15 @@ func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 }
 
 // factsOfRemovedJob includes the records as Kept, because the steps of open rounds may still take values from the job.
-func (r *roles) factsOfRemovedJob(l core.Lane, job string) core.JobFacts {
-	facts := core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job], Releases: r.releases(job)}
-	r.history.VisitRuns(job, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
+func (r *roles) factsOfRemovedJob(l core.Lane, job core.JobID) core.JobFacts {
+	name := r.plan.names().Name(job)
+	facts := core.JobFacts{Pauses: r.Pauses(name), ShutOut: r.shutOut.byJob[job], Releases: r.releases(job)}
+	r.history.VisitRuns(name, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
 	return facts
 }
 
 func (r *roles) factsOf(e *trackedJob) core.JobFacts {
-	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.name], Releases: r.releases(e.name)}
+	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.id], Releases: r.releases(e.id)}
 	for _, active := range e.activeRuns {
 		facts.RunsHere = facts.RunsHere || active.request == nil
 	}
@@ -50,9 +50,6 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
 		facts.Running = append(facts.Running, record)
 	})
-	if e.lastJob.RenamedFrom != "" {
-		r.addRunsOfFormerName(&facts, e.lastJob)
-	}
 	for _, k := range e.kept {
 		facts.Kept = append(facts.Kept, recordOf(k.Run))
 	}
@@ -60,8 +57,8 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 }
 
 // releases returns the claims to a job's runs that any node has given up.
-func (r *roles) releases(job string) (releases []core.Release) {
-	for _, note := range r.history.Annotations(history.ReleaseKind, job) {
+func (r *roles) releases(job core.JobID) (releases []core.Release) {
+	for _, note := range r.history.Annotations(history.ReleaseKind, r.plan.names().Name(job)) {
 		var release core.Release
 		if json.Unmarshal(note.Data, &release) == nil {
 			releases = append(releases, release)
@@ -95,7 +92,7 @@ func (r *roles) contactWith(node string, job *jobspec.Job) core.Contact {
 
 // haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
 func (r *roles) haltedByFailure(e *trackedJob, s *core.State) bool {
-	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(rulesOf(e.job, sharedLane), s.LastFailure.Of(e.name), millis(r.now()))
+	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(r.plan.rulesOf(e.job, sharedLane), s.LastFailure.Of(e.id), millis(r.now()))
 }
 
 // Pauses returns when a job was or is paused, in any order.
@@ -127,8 +124,8 @@ func spansOf(periods []history.Span) (spans core.Spans) {
 
 // runsUnseenOn returns the name of another node that is running the job without being tracked by the lane's
 // state, or "".
-func (r *roles) runsUnseenOn(job string, l core.Lane) string {
-	return r.factsOf(r.plan.recorded(job)).NodeWithUnseenRun(l)
+func (r *roles) runsUnseenOn(e *trackedJob, l core.Lane) string {
+	return r.factsOf(e).NodeWithUnseenRun(l)
 }
 
 // OnRemoteRecords plans the affected chains again when records arrive from other nodes. Work may be waiting
@@ -146,14 +143,14 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if n.Run == nil {
 			continue
 		}
-		e := cmp.Or(d.plan.configured(n.Run.Job), d.plan.renamed[n.Run.Job])
+		e := d.plan.ofRun(n.Run)
 		if e == nil || e.chain == nil {
 			continue
 		}
 		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key(), d.clock.reading()) {
 			d.wakeLoop()
 		}
-		if e.job.IsSource && !n.Dropped && e.name == n.Run.Job {
+		if e.job.IsSource && !n.Dropped {
 			sources[e] = append(sources[e], n.Run)
 		}
 		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()

@@ -38,14 +38,14 @@ func (c *Chain) Fingerprints(sees func(job string) bool) map[string]string {
 }
 
 // CheckUnchanged returns ErrChanged unless a job still has the given fingerprint in a round. An empty fingerprint always
-// passes.
-func (cs Chains) CheckUnchanged(job string, at time.Time, fingerprint string) error {
+// passes. sees is the argument of Chain.Fingerprints.
+func (cs Chains) CheckUnchanged(job string, at time.Time, fingerprint string, sees func(job string) bool) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	return cs.checkUnchanged(job, at, fingerprint)
+	return cs.checkUnchanged(job, at, fingerprint, sees)
 }
 
-func (cs Chains) checkUnchanged(job string, at time.Time, fingerprint string) error {
+func (cs Chains) checkUnchanged(job string, at time.Time, fingerprint string, sees func(job string) bool) error {
 	if fingerprint == "" {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (cs Chains) checkUnchanged(job string, at time.Time, fingerprint string) er
 	switch {
 	case !ok:
 		return ErrUnknownJob
-	case c.Fingerprints(cs.sees)[job] != fingerprint:
+	case c.Fingerprints(sees)[job] != fingerprint:
 		return ErrChanged
 	}
 	return nil

@@ -49,9 +49,9 @@ func (d *Dispatcher) GiveUp(ctx context.Context, name string) (nodes []string, e
 
 // claimsOf returns the runs of a job that the shared state shows as granted.
 func (d *Dispatcher) claimsOf(e *trackedJob) (claims []core.Claim) {
-	key := sharedLane.Key(e.chain.name)
+	key := sharedLane.Key(e.chain.id)
 	for _, r := range d.loop.Rounds(key) {
-		if w := r.Of(e.name); w != nil && w.Phase == core.Granted {
+		if w := r.Of(e.id); w != nil && w.Phase == core.Granted {
 			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
 			claims = append(claims, core.Claim{Run: run, Holder: w.Holder})
 		}

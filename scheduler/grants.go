@@ -22,17 +22,17 @@ type Grant struct {
 }
 
 // grantsOfOtherNodes returns the grants in the open rounds of a chain, by job.
-func (r *clusterView) grantsOfOtherNodes(open *openRounds) map[string][]Grant {
-	var grants map[string][]Grant
+func (r *clusterView) grantsOfOtherNodes(open *openRounds) map[core.JobID][]Grant {
+	var grants map[core.JobID][]Grant
 	for _, round := range open.Rounds {
 		for _, w := range round.Work {
 			if w.Phase != core.Granted || w.Holder == r.me {
 				continue
 			}
 			if grants == nil {
-				grants = make(map[string][]Grant)
+				grants = make(map[core.JobID][]Grant)
 			}
-			run := core.Run{Chain: sharedLane.Key(open.chain.name), Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}
+			run := core.Run{Chain: sharedLane.Key(open.chain.id), Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}
 			grants[w.Job] = append(grants[w.Job], Grant{
 				Firing: timeOf(round.Firing), RequestedAt: timeOf(w.RequestedAt), Attempt: w.Attempt,
 				Node: r.nodeOf(w.Holder), Silent: r.Presence(w.Holder) != core.Alive,
@@ -54,7 +54,7 @@ func (d *Dispatcher) GivenUpAfter(run *history.Run) time.Duration {
 	view := d.roles.view
 	d.mu.Unlock()
 	followsStates := view != nil && view.Quorate() && !view.Worker()
-	status, isConfigured := d.Job(run.Job)
+	status, isConfigured := d.Job(d.history.JobOf(history.Record{Run: run}))
 	if !followsStates || !isConfigured || status.Job.ClusterPolicy != election.Leader {
 		return 0
 	}

@@ -160,13 +160,15 @@ var UnknownHooks = new(report.Hooks)
 // adopt takes over a process of an earlier agent.
 func (s *supervisor) adopt(r HandedRun) *activeRun {
 	name := r.Record.Job
-	e := s.plan.byName[name]
+	id := s.plan.names().ID(s.history.JobOf(history.Record{Run: &r.Record}))
+	e := s.plan.byID[id]
 	if e == nil { // the job was removed since
-		e = &trackedJob{name: name, lastJob: &jobspec.Job{Name: name, Local: r.Record.HostJob, FailsWhen: jobspec.FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
+		e = &trackedJob{id: id, name: name, lastJob: &jobspec.Job{Name: name, Local: r.Record.HostJob, FailsWhen: jobspec.FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
-		s.plan.byName[name] = e
+		s.plan.byID[id] = e
 	}
 	active := s.add(e, e.lastJob, r.Record)
+	active.record.Job = name // The output is stored under that name.
 	entry := s.left[r.Record.ID]
 	delete(s.left, r.Record.ID)
 	active.parameters = r.Parameters
@@ -175,7 +177,7 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	active.noRetry.Store(entry.NoRetry)
 	s.reclaim(active, entry.Left)
 	if active.run.Chain == "" { // no state tracks the run, but it may hold slots
-		active.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+		active.run = core.Run{Chain: fallbackLane.Key(id), Job: id, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		s.loop.Adopt(core.Entry{Run: active.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[active.run] = active
@@ -225,7 +227,7 @@ func (s *manualStarts) resubmit(h *Handover) {
 		}
 		q := *r.Request
 		e := s.plan.recorded(q.Job)
-		err := s.plan.startable(q.Job)
+		err := s.plan.startable(e.name)
 		if err == nil {
 			err = s.route(&q, e)
 		}

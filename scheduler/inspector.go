@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -44,8 +45,8 @@ func (v *inspector) awaitedRecords(open *openRounds, e *trackedJob) []string {
 	if len(e.job.Parameters) == 0 {
 		return nil
 	}
-	firing := open.Rounds.OldestWaiting(e.name)
-	return v.loop.AwaitedRecords(open.runOf(e.name, firing).Chain, firing, e.name)
+	firing := open.Rounds.OldestWaiting(e.id)
+	return lists.Map(v.loop.AwaitedRecords(open.runOf(e.id, firing).Chain, firing, e.id), v.plan.names().Name)
 }
 
 func (v *inspector) describeNode(open *openRounds) display.Node {
@@ -89,7 +90,7 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 		job.Starting = append(job.Starting, active.record.Firing)
 	}
 	wanted := v.loop.Wants(e.chain.key())
-	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && !e.hasActiveRun(t.Run) }); i >= 0 {
+	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.id && !e.hasActiveRun(t.Run) }); i >= 0 {
 		job.WantsSlotFor = new(wanted[i].Run)
 	}
 	if e.job.UsesLimits() && !e.job.UsesSharedLimits() {
@@ -129,12 +130,12 @@ func (v *inspector) awaiting(open *openRounds, e *trackedJob) (list []Awaited) {
 		return nil
 	}
 	for _, round := range open.Rounds {
-		w := round.Of(e.name)
+		w := round.Of(e.id)
 		if w == nil || w.Phase != core.Waiting {
 			continue
 		}
-		key := open.runOf(e.name, round.Firing).Chain
-		if job := v.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
+		key := open.runOf(e.id, round.Firing).Chain
+		if job := v.loop.Reached(key, round.Firing, e.id); job != nil && job.Approval {
 			list = append(list, Awaited{At: timeOf(round.Firing), RequestedAt: timeOf(w.RequestedAt), Local: core.LaneOf(key) != sharedLane})
 		}
 	}
@@ -148,9 +149,9 @@ func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Ti
 	if slices.ContainsFunc(e.activeRuns, waitsHere) {
 		return true
 	}
-	applied := open.runOf(e.name, millis(at)).Request
+	applied := open.runOf(e.id, millis(at)).Request
 	return slices.ContainsFunc(v.loop.Tickets(), func(t core.Ticket) bool {
-		sameFiring := t.Job == e.name && t.Firing == millis(at) && core.LaneOf(t.Chain) == sharedLane
+		sameFiring := t.Job == e.id && t.Firing == millis(at) && core.LaneOf(t.Chain) == sharedLane
 		newRequest := t.Request != 0 && t.Request != applied
 		ofOtherNode := t.Holder != v.me && v.roles.heard[t.Holder] != ""
 		return sameFiring && newRequest && ofOtherNode && !t.Held
@@ -160,10 +161,10 @@ func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Ti
 // stillRunning returns the explanation for a start that the concurrency policy prevents, including where the
 // job is running.
 func (v *inspector) stillRunning(e *trackedJob) election.Decision {
-	node := cmp.Or(v.roles.runsUnseenOn(e.name, sharedLane), v.roles.runsUnseenOn(e.name, fallbackLane))
+	node := cmp.Or(v.roles.runsUnseenOn(e, sharedLane), v.roles.runsUnseenOn(e, fallbackLane))
 	if e.chain != nil {
 		for _, r := range v.loop.State(e.chain.key()).Rounds {
-			if w := r.Of(e.name); w != nil && w.Phase == core.Granted && w.Holder != v.me {
+			if w := r.Of(e.id); w != nil && w.Phase == core.Granted && w.Holder != v.me {
 				node = cmp.Or(v.roles.nodeOf(w.Holder), "another node")
 			}
 		}

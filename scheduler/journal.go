@@ -154,7 +154,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		if !running[j.ID] { // The run may have ended while no agent was running.
 			valuefile.RemoveUnread(j.ID)
 		}
-		runs := h.Runs(j.Job)
+		runs := h.Runs(h.Names().Name(j.Job))
 		switch i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == j.ID }); {
 		case running[j.ID]:
 			s.left[j.ID] = j

@@ -25,7 +25,7 @@ func (s *supervisor) startGranted(starts []core.Start) {
 // entry waits for the end of that entry's run.
 func (s *supervisor) cancelReplaced(runs []core.Run) {
 	for _, run := range runs {
-		if active := s.byRun[run]; active != nil && active.ctx.Err() == nil && !s.isOfOtherEntry(active, run.Job) {
+		if active := s.byRun[run]; active != nil && active.ctx.Err() == nil && !s.isOfOtherEntry(active, string(run.Job)) {
 			active.tracked.logOverlap(s.log)
 			s.stop(active, errReplaced)
 		}
@@ -36,7 +36,7 @@ const removedText = "the job was changed, disabled or removed"
 
 // granted turns a grant into an active run.
 func (s *supervisor) granted(g core.Start) {
-	e, job, active := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
+	e, job, active := s.plan.byID[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // a reload changed the job during the write
 		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
 		if g.Kind != core.Manual {

@@ -60,7 +60,7 @@ func (f *finishedLogs) drop(e *trackedJob) {
 func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.byName[name]
+	e := d.plan.tracked(name)
 	if e == nil {
 		return nil, "", false
 	}
@@ -78,9 +78,9 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.byName[name]
+	e := d.plan.tracked(name)
 	if e == nil { // The run may have passed to a renamed job.
-		e = d.plan.byName[d.history.PresentName(&history.Run{Job: name})]
+		e = d.plan.tracked(d.history.PresentName(&history.Run{Job: name}))
 	}
 	if e == nil {
 		return nil, false

@@ -75,6 +75,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	case coordinator != d.stores.coordinator:
 		return nil, 0 // it was replaced meanwhile: ask the new one
 	}
+	d.followNames()
 	now := d.now()
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)

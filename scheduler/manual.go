@@ -81,7 +81,7 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 	d.mu.Lock()
 	d.reboots.take(ctx, name)
 	d.mu.Unlock()
-	return d.manual.start(ctx, core.Request{Action: core.StartJob, Job: name}, watch)
+	return d.manual.start(ctx, name, core.Request{Action: core.StartJob}, watch)
 }
 
 // StartFiring runs a past firing of a job. It refuses a firing that may already have run, unless again is set.
@@ -93,19 +93,19 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
 	}
-	return d.manual.start(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again, With: with}, watch)
+	return d.manual.start(ctx, name, core.Request{Action: core.Backfill, Firing: millis(at), Again: again, With: d.plan.names().IDs(with)}, watch)
 }
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
 // StartJob, and ErrRan if a concurrent request got the same round.
 func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return cs.manual.start(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
+	return cs.manual.start(ctx, name, core.Request{Action: core.StartRound, Firing: millis(at)}, watch)
 }
 
-// start submits a request, and waits as StartJob describes. mu is not held.
-func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
+// start submits a request for the named job, and waits as StartJob describes. mu is not held.
+func (s *manualStarts) start(ctx context.Context, name string, q core.Request, watch time.Duration) (runID string, err error) {
 	s.mu.Lock()
-	active, err := s.admit(ctx, q, s.prepareValues(ctx, q))
+	active, err := s.admit(ctx, name, q, s.prepareValues(ctx, name, q))
 	if err == nil {
 		runID, active.awaited = active.record.ID, true
 	}

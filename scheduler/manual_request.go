@@ -45,11 +45,12 @@ func (p *jobTable) startable(name string) error {
 }
 
 // admit checks a manual start, and submits it. secrets is the result of prepareValues.
-func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []string) (*activeRun, error) {
-	if err := s.plan.startable(q.Job); err != nil {
+func (s *manualStarts) admit(ctx context.Context, name string, q core.Request, secrets []string) (*activeRun, error) {
+	if err := s.plan.startable(name); err != nil {
 		return nil, err
 	}
-	e, at := s.plan.byName[q.Job], timeOf(q.Firing)
+	e, at := s.plan.tracked(name), timeOf(q.Firing)
+	q.Job = e.id
 	switch {
 	case q.Action == core.Backfill && (at.After(s.now()) || (!firesAt(e.job, at) && !s.plan.hasRound(e.chain, at))):
 		return nil, ErrNoFiring
@@ -59,13 +60,8 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 		return nil, ErrRan
 	case q.Again && s.inspector.manualStartWaits(s.plan.openRounds(e.chain), e, at):
 		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
-	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.activeRuns) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
+	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.activeRuns) > 0 || s.roles.runsUnseenOn(e, sharedLane) != ""):
 		return nil, s.forbidden(e)
-	}
-	if q.Action == core.Backfill && !q.Again {
-		if err := s.plan.checkFormerNames(e, at); err != nil {
-			return nil, err
-		}
 	}
 	if len(parametersIn(ctx)) > 0 && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
@@ -78,7 +74,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 	if e.job.Poll != nil { // Only a new round and a repeat poll.
 		q.NoRetry = q.Action == core.Backfill && !q.Again
 	}
-	q.Sources = e.job.Sources(parameters...)
+	q.Sources = s.plan.names().IDs(e.job.Sources(parameters...))
 	if len(q.With) > 0 && (e.job.UsesLimits() || e.job.ConcurrencyPolicy == jobspec.Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
@@ -181,7 +177,7 @@ func (s *manualStarts) answer(a core.Answer) {
 	if active == nil {
 		return
 	}
-	if a.Reply == core.Accepted && slices.Contains(active.request.With, active.tracked.name) {
+	if a.Reply == core.Accepted && slices.Contains(active.request.With, active.tracked.id) {
 		s.runs.dismiss(active, errLeftToOwner)
 		return
 	}

@@ -36,7 +36,7 @@ func (v *inspector) usersHere(limit history.Limit, waiting core.Run) (jobs []str
 		case t.Run == waiting:
 			return nil
 		default:
-			jobs = append(jobs, t.Job)
+			jobs = append(jobs, v.plan.names().Name(t.Job))
 		}
 	}
 	return jobs
@@ -45,8 +45,8 @@ func (v *inspector) usersHere(limit history.Limit, waiting core.Run) (jobs []str
 // usersOn is usersHere for another node, according to the records of its runs.
 func (v *inspector) usersOn(limit history.Limit, node string) (jobs []string) {
 	for _, run := range v.history.ClusterStarted() {
-		if e := v.plan.configured(run.Job); e != nil && run.Node == node && slices.Contains(e.job.Uses, limit) {
-			jobs = append(jobs, run.Job)
+		if e := v.plan.ofRun(&run); e != nil && run.Node == node && slices.Contains(e.job.Uses, limit) {
+			jobs = append(jobs, e.name)
 		}
 	}
 	return jobs

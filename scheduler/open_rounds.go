@@ -60,7 +60,7 @@ func continues(w *core.Work, lane core.Lane, known *core.Work) bool {
 
 // runOf returns the core.Run for a job's work in a round, including the key of the state that contains the
 // work. Attempt is 0, which matches all attempts.
-func (r *openRounds) runOf(job string, firing core.Time) core.Run {
+func (r *openRounds) runOf(job core.JobID, firing core.Time) core.Run {
 	run := core.Run{Chain: cmp.Or(r.keys[core.Mark{Job: job, At: firing}], r.chain.key()), Job: job, Firing: firing}
 	if w := r.Rounds.At(firing).Of(job); w != nil {
 		run.Request = w.Request

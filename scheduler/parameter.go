@@ -29,8 +29,8 @@ func parametersIn(ctx context.Context) map[string]string {
 
 // prepareValues does the slow parts of a manual start. It recalls the records that the start needs, and
 // returns the secrets that its record must not contain. It releases mu temporarily.
-func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secrets []string) {
-	e := s.plan.configured(q.Job)
+func (s *manualStarts) prepareValues(ctx context.Context, name string, q core.Request) (secrets []string) {
+	e := s.plan.configured(name)
 	if e == nil {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secre
 	hasParameters := len(job.Parameters) > 0
 	repeatsStep := q.Again && e.chained()
 	if q.Action == core.Backfill && (hasParameters || repeatsStep) {
-		s.runs.recallRound(ctx, q.Job, timeOf(q.Firing))
+		s.runs.recallRound(ctx, name, timeOf(q.Firing))
 	}
 	if !hasParameters {
 		return nil

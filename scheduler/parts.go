@@ -10,7 +10,7 @@ import (
 
 // buildParts constructs the parts of the Dispatcher. Each part receives only parts that were built before it,
 // which prevents circular calls. There are two exceptions: the loop calls roles, and stores calls back into
-// the Dispatcher to carry out the effects of a write immediately.
+// the Dispatcher to follow renames before a write, and to carry out its effects immediately.
 func (d *Dispatcher) buildParts() {
 	logs := &finishedLogs{limit: logBytes, of: make(map[*trackedJob]*list.Element)}
 	d.buildKnowledge(logs)
@@ -18,7 +18,7 @@ func (d *Dispatcher) buildParts() {
 	d.buildStarting(logs)
 	d.stores = &stores{
 		self: d.self, tasks: d.tasks, events: d.events, loop: d.loop, clock: d.clock,
-		plan: d.plan, roles: d.roles, outcomes: d.outcomes, written: func() { d.carryOut() },
+		plan: d.plan, roles: d.roles, outcomes: d.outcomes, written: func() { d.carryOut() }, followNames: d.followNames,
 		storeStatus: &d.roles.store, memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error),
 	}
 	d.contact = &contact{
@@ -34,7 +34,7 @@ func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
 	cluster := newClusterView(d.self, d.history, d.loop)
 	d.plan = &jobTable{
 		self: d.self, history: d.history, loop: d.loop, clock: d.clock, cluster: cluster, logs: logs,
-		byName: make(map[string]*trackedJob),
+		byID: make(map[core.JobID]*trackedJob), found: foundNames{seen: make(map[string]core.Naming)},
 	}
 	*d.roles = roles{clusterView: cluster, plan: d.plan, lacks: d.cfg.Lacks}
 	d.inspector = &inspector{self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles}
@@ -59,7 +59,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 		self: d.self, tasks: d.tasks, cfg: &d.cfg, history: d.history, events: d.events, loop: d.loop,
 		plan: d.plan, outcomes: d.outcomes, logs: logs,
 		byRun: make(map[core.Run]*activeRun), asked: make(map[uint64]*activeRun),
-		unwanted: make(map[string]cancellation), left: make(map[string]journaled),
+		unwanted: make(map[core.JobID]cancellation), left: make(map[string]journaled),
 		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}), leave: make(chan struct{}),
 	}
 	d.manual = &manualStarts{

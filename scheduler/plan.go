@@ -14,8 +14,9 @@ import (
 // Plan is the part of the configuration that the Dispatcher needs: the jobs, and a few settings of the cluster.
 // Dispatcher.Apply puts a Plan into effect.
 type Plan struct {
-	Jobs  []*jobspec.Job // in configuration order, names unique
-	Elect bool           // election is configured
+	Jobs      []*jobspec.Job // in configuration order, names unique
+	Elect     bool           // election is configured
+	InCluster bool           // a cluster is configured, with or without election
 	// Backend names the cluster backend that stores the states; "" without election.
 	Backend string
 	// JobSet is the ID under which the cluster records which @reboot jobs have run; "" if there is
@@ -37,6 +38,7 @@ type jobTable struct {
 	logs    *finishedLogs
 
 	applied    bool
+	loaded     Plan
 	elect      bool
 	backend    history.Backend
 	jobSet     string
@@ -47,15 +49,14 @@ type jobTable struct {
 	delayedKept  bool // delayedValue is up to date
 
 	jobs   []*trackedJob // in configuration order, and then the retired ones
-	byName map[string]*trackedJob
+	byID   map[core.JobID]*trackedJob
+	found  foundNames
 	chains []*jobChain
-	// finishing holds the names of the chains whose delayed firings a stopping agent still starts in turn.
-	finishing map[string]bool
+	// finishing holds the chains whose delayed firings a stopping agent still starts in turn.
+	finishing map[core.JobID]bool
 	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
 	// core.Chain.Kept. They are not stored on disk, because they can contain secrets.
 	kept map[string]map[core.Run]*jobspec.Job
-	// renamed holds the jobs with renamedFrom, by their former names.
-	renamed map[string]*trackedJob
 }
 
 // Apply puts a plan into effect, before or after Start; active runs keep the
@@ -77,12 +78,18 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.ResetShared()
 	}
 	d.history.SetEntries(crontabEntries(plan.Jobs)) // under mu, so that jobs and pauses change their names together
-	d.history.SetRenames(formerNames(plan.Jobs))
+	d.plan.resolveNames(plan)
+	d.load(plan)
+}
+
+// load gives the jobs of a plan to all parts.
+func (d *Dispatcher) load(plan Plan) {
 	d.plan.load(plan)
 	d.runs.passRunsToSuccessors()
 	d.roles.assign()
 	d.ticker.restart(d.now())
 	d.plan.configure()
+	d.roles.storeNamings()
 }
 
 func (p *jobTable) leavesBackend(next Plan) bool { return p.applied && p.backend.Name != next.Backend }
@@ -96,6 +103,7 @@ func (p *jobTable) load(plan Plan) {
 		previous[c.key()] = c
 	}
 
+	p.loaded = plan
 	p.elect = plan.Elect
 	p.jobSet = plan.JobSet
 	p.incomplete = plan.Incomplete
@@ -105,10 +113,6 @@ func (p *jobTable) load(plan Plan) {
 
 	p.replaceJobs(plan.Jobs)
 	p.link(plan.Jobs)
-	p.renamed = make(map[string]*trackedJob)
-	for name, former := range formerNames(plan.Jobs) {
-		p.renamed[former] = p.configured(name)
-	}
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
 		c.lane = localLane
@@ -142,9 +146,9 @@ func (c *jobChain) succeed(old *jobChain) {
 	c.delayedAfter, c.mayHaveDelayed = old.delayedAfter, old.mayHaveDelayed
 }
 
-// named returns the chain whose name appears in the state key, or nil.
+// named returns the chain whose ID appears in the state key, or nil.
 func (p *jobTable) named(key string) *jobChain {
-	if e := p.configured(core.Name(key)); e != nil && e.chain != nil && e.chain.name == e.name {
+	if e := p.withID(core.JobOf(key)); e != nil && e.chain != nil && e.chain.id == e.id {
 		return e.chain
 	}
 	return nil
@@ -153,8 +157,8 @@ func (p *jobTable) named(key string) *jobChain {
 // lacks reports whether the plan is incomplete and the state refers to a job that is missing from it.
 func (p *jobTable) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
-		p.lacking[key] = p.configured(core.Name(key)) == nil ||
-			slices.ContainsFunc(p.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.configured(m.Job) == nil })
+		p.lacking[key] = p.withID(core.JobOf(key)) == nil ||
+			slices.ContainsFunc(p.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.withID(m.Job) == nil })
 	}
 	return p.lacking[key]
 }
@@ -197,16 +201,17 @@ func (p *jobTable) replaceJobs(jobs []*jobspec.Job) {
 	}
 	p.jobs, p.kept = make([]*trackedJob, len(jobs)), kept
 	for i, job := range jobs {
-		e := cmp.Or(p.byName[job.Name], &trackedJob{name: job.Name, owner: undecided})
+		id := p.names().ID(job.Name)
+		e := cmp.Or(p.byID[id], &trackedJob{id: id, owner: undecided})
 		if e.lastJob != nil && queuesFirings(e.lastJob) {
 			e.queued = millis(p.now())
 		}
-		e.job, e.lastJob, e.index = job, job, i
-		p.byName[job.Name], p.jobs[i] = e, e
+		e.name, e.job, e.lastJob, e.index = job.Name, job, job, i
+		p.byID[id], p.jobs[i] = e, e
 	}
 	for _, open := range kept {
 		maps.DeleteFunc(open, func(run core.Run, old *jobspec.Job) bool {
-			job := p.byName[run.Job].job
+			job := p.byID[run.Job].job
 			if job == nil {
 				return !old.IsStep()
 			}
@@ -214,7 +219,9 @@ func (p *jobTable) replaceJobs(jobs []*jobspec.Job) {
 			return !job.Enabled || nodesChanged
 		})
 		for run, old := range open {
-			if job := p.byName[run.Job].job; job != nil && run.Attempt == 0 {
+			old = withPresentNames(old, p.names())
+			open[run] = old
+			if job := p.byID[run.Job].job; job != nil && run.Attempt == 0 {
 				open[run] = updatedDefinition(old, job)
 			}
 		}
@@ -226,25 +233,36 @@ func (p *jobTable) remove(e *trackedJob) {
 	e.job, e.chain, e.retired = nil, nil, false
 	p.logs.drop(e)
 	if len(e.activeRuns) == 0 {
-		delete(p.byName, e.name)
+		delete(p.byID, e.id)
 	}
 }
 
-// configured returns a job in the current plan, or nil.
-func (p *jobTable) configured(name string) *trackedJob {
-	if e := p.byName[name]; e != nil && e.job != nil {
+// tracked returns the job with a present name, or nil. It may have been removed, and still have active runs.
+func (p *jobTable) tracked(name string) *trackedJob {
+	if e := p.byID[p.names().ID(name)]; e != nil && e.name == name {
 		return e
 	}
 	return nil
 }
 
-// recorded returns the named job for recording an outcome. It returns a placeholder if the job is no longer
-// tracked.
-func (p *jobTable) recorded(name string) *trackedJob {
-	if e := p.byName[name]; e != nil {
+// configured returns the job with a name in the current plan, or nil.
+func (p *jobTable) configured(name string) *trackedJob { return p.tracked(name).ifConfigured() }
+
+// withID is like configured for an ID.
+func (p *jobTable) withID(id core.JobID) *trackedJob { return p.byID[id].ifConfigured() }
+
+// ofRun is like configured for the job that a record belongs to.
+func (p *jobTable) ofRun(r *history.Run) *trackedJob {
+	return p.configured(p.history.JobOf(history.Record{Run: r}))
+}
+
+// recorded returns a job for recording an outcome. It returns a placeholder if the job is no longer tracked.
+func (p *jobTable) recorded(id core.JobID) *trackedJob {
+	if e := p.byID[id]; e != nil {
 		return e
 	}
-	return &trackedJob{name: name, lastJob: &jobspec.Job{Name: name}, owner: undecided}
+	name := p.names().Name(id)
+	return &trackedJob{id: id, name: name, lastJob: &jobspec.Job{Name: name}, owner: undecided}
 }
 
 // configure passes the chains to the loop.
@@ -252,8 +270,8 @@ func (p *jobTable) configure() {
 	chains, sizes := make([]*core.Chain, 0, len(p.chains)), make(map[string]int)
 	for _, c := range p.chains {
 		for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
-			needed := l == c.lane || l == fallbackLane && c.fallback.Used() || len(p.loop.State(l.Key(c.name)).Rounds) > 0
-			if needed && !p.abandons(l.Key(c.name)) {
+			needed := l == c.lane || l == fallbackLane && c.fallback.Used() || len(p.loop.State(l.Key(c.id)).Rounds) > 0
+			if needed && !p.abandons(l.Key(c.id)) {
 				chains = append(chains, p.chainIn(c, l))
 			}
 		}
@@ -273,7 +291,7 @@ func (p *jobTable) openFallback(c *jobChain) string {
 		c.fallback.Open()
 		p.loop.Set(p.chainIn(c, fallbackLane))
 	}
-	return fallbackLane.Key(c.name)
+	return fallbackLane.Key(c.id)
 }
 
 // jobOrDAG returns the named job or, failing that, a task of the named DAG. It returns nil if neither exists.
@@ -290,10 +308,10 @@ func (p *jobTable) jobOrDAG(name string) *trackedJob {
 
 // chainIn converts a chain to the core.Chain for the given lane.
 func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
-	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == localLane}
+	out := &core.Chain{Key: l.Key(c.id), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == localLane}
 	for _, e := range c.members {
 		if !e.retired {
-			out.Jobs = append(out.Jobs, rulesOf(e.job, l))
+			out.Jobs = append(out.Jobs, p.rulesOf(e.job, l))
 		}
 	}
 	if l != localLane && c.mayRunAlone() {

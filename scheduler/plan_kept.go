@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -31,10 +30,10 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*jobspec.Job) {
 			if w.Kind == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it uses the new definition
 				continue
 			}
-			if c := p.byName[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
+			if c := p.byID[w.Job].chain; c == nil || c.id != core.JobOf(key) { // the job has left this chain
 				continue
 			}
-			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with a different definition
+			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(p.names().IDs(job.After)) { // the round began with a different definition
 				continue
 			}
 			if len(r.Work) > 1 {
@@ -67,16 +66,16 @@ func updatedDefinition(j, to *jobspec.Job) *jobspec.Job {
 // releaseMovedJobs drops the kept definitions of the jobs that are now in another chain. The core then records their
 // waiting work in the old state as removed.
 func (p *jobTable) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
-	movedFrom := func(chain string, e *trackedJob) bool { return e.chain != nil && e.chain.name != chain }
+	movedFrom := func(chain core.JobID, e *trackedJob) bool { return e.chain != nil && e.chain.id != chain }
 	for _, old := range previous {
 		for _, e := range old.members {
-			if movedFrom(old.name, e) {
+			if movedFrom(old.id, e) {
 				e.moved = now
 			}
 		}
 	}
 	for key, kept := range p.kept {
-		maps.DeleteFunc(kept, func(run core.Run, _ *jobspec.Job) bool { return movedFrom(core.Name(key), p.byName[run.Job]) })
+		maps.DeleteFunc(kept, func(run core.Run, _ *jobspec.Job) bool { return movedFrom(core.JobOf(key), p.byID[run.Job]) })
 	}
 }
 
@@ -90,8 +89,8 @@ func (p *jobTable) retire() {
 				continue
 			}
 			needed[key] = true
-			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
-				if e := p.byName[run.Job]; e.job == nil {
+			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return cmp.Compare(a.Job, b.Job) }) {
+				if e := p.byID[run.Job]; e.job == nil {
 					e.job, e.chain, e.retired = p.kept[key][run], c, true
 					p.jobs, c.members = append(p.jobs, e), append(c.members, e)
 				}
@@ -99,7 +98,7 @@ func (p *jobTable) retire() {
 		}
 	}
 	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*jobspec.Job) bool { return !needed[key] })
-	for _, e := range p.byName {
+	for _, e := range p.byID {
 		if e.job == nil {
 			p.remove(e)
 		}
@@ -108,7 +107,7 @@ func (p *jobTable) retire() {
 
 // jobFor returns the definition that applies to a run, nil if its job is not known.
 func (p *jobTable) jobFor(run core.Run) *jobspec.Job {
-	e, kept := p.byName[run.Job], p.kept[run.Chain]
+	e, kept := p.byID[run.Job], p.kept[run.Chain]
 	if e == nil {
 		return nil
 	}
@@ -121,7 +120,7 @@ func (p *jobTable) jobFor(run core.Run) *jobspec.Job {
 func (p *jobTable) keepsDefinitionOf(e *trackedJob) bool {
 	for _, key := range e.chain.keys() {
 		for run := range p.kept[key] {
-			if run.Job == e.name {
+			if run.Job == e.id {
 				return true
 			}
 		}
@@ -135,7 +134,7 @@ func (p *jobTable) sweep(key string) {
 	if len(kept) == 0 {
 		return
 	}
-	open, ended := p.openWork(key), make(map[string]bool)
+	open, ended := p.openWork(key), make(map[core.JobID]bool)
 	maps.DeleteFunc(kept, func(run core.Run, _ *jobspec.Job) bool {
 		ended[run.Job] = ended[run.Job] || open[run] == nil
 		return open[run] == nil
@@ -143,8 +142,8 @@ func (p *jobTable) sweep(key string) {
 	if len(kept) == 0 {
 		delete(p.kept, key)
 	}
-	for name, over := range ended {
-		e := p.byName[name]
+	for id, over := range ended {
+		e := p.byID[id]
 		if e != nil {
 			p.touch(e.chain)
 		}
@@ -164,7 +163,7 @@ func (p *jobTable) keptRules(key string) (rules map[core.Run]*core.Job) {
 		if rules == nil {
 			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
 		}
-		rules[run] = rulesOf(job, core.LaneOf(key))
+		rules[run] = p.rulesOf(job, core.LaneOf(key))
 	}
 	return rules
 }

@@ -62,18 +62,18 @@ func (d *Dispatcher) Progress(job string) *Progress {
 			add(span.First, span.Last)
 		}
 		for _, r := range s.Rounds {
-			w := r.Of(job)
+			w := r.Of(e.id)
 			if w == nil || w.Phase == core.Settled {
 				continue
 			}
 			add(r.Firing, r.Firing)
 			p.Open = append(p.Open, timeOf(r.Firing))
-			if p.OldestReady.IsZero() && (w.Phase == core.Granted || d.loop.Reached(key, r.Firing, job) != nil) {
+			if p.OldestReady.IsZero() && (w.Phase == core.Granted || d.loop.Reached(key, r.Firing, e.id) != nil) {
 				p.OldestReady, p.Requested = timeOf(r.Firing), timeOf(w.RequestedAt)
 			}
 		}
 		for _, o := range s.Outbox {
-			if o.Job == job {
+			if o.Job == e.id {
 				add(o.First, o.Firing)
 			}
 		}

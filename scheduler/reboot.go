@@ -135,7 +135,7 @@ func (r *reboots) fire(e *trackedJob) {
 		key = r.plan.openFallback(e.chain)
 	}
 	delete(r.pending, e.name)
-	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
+	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.id, At: math.MaxInt64 / 2}) // it never expires
 	r.fired[q.ID] = e.name
 }
 
@@ -325,7 +325,7 @@ func (r *reboots) take(ctx context.Context, name string) {
 	if r.plan.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
-	e := r.plan.byName[name]
+	e := r.plan.tracked(name)
 	if _, err := parameterValues(e.job, parametersIn(ctx), false); err != nil {
 		return // the start will be refused
 	}
@@ -349,7 +349,7 @@ func (r *reboots) stop() {
 func (r *reboots) giveUp() {
 	for _, name := range r.fired {
 		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, Code: history.Unobserved, FailReason: unconfirmedBootText}
-		r.outcomes.endWithoutProcess(r.plan.recorded(name), lost)
+		r.outcomes.endWithoutProcess(r.plan.recorded(r.plan.names().ID(name)), lost)
 	}
 	clear(r.fired)
 }

@@ -36,7 +36,7 @@ func (s *recorder) addDecision(e *trackedJob, v Decided) {
 
 // unsettled notes that the state of a chain could not be written while a firing is due.
 func (s *recorder) unsettled(key string, err error) {
-	e := s.plan.configured(core.Name(key))
+	e := s.plan.withID(core.JobOf(key))
 	if e == nil || e.role != core.Owner {
 		return
 	}
@@ -78,8 +78,9 @@ func (s *recorder) release(releases []core.Release) {
 
 func (s *recorder) addRelease(r core.Release) {
 	data, _ := json.Marshal(r) // cannot fail for numbers and text
-	note := history.Annotation{Kind: history.ReleaseKind, Job: r.Job, Node: s.node(), At: s.now(), Data: data}
-	s.logHistoryError(&jobspec.Job{Name: r.Job}, s.history.AddAnnotation(note))
+	name := s.plan.names().Name(r.Job)
+	note := history.Annotation{Kind: history.ReleaseKind, Job: name, Node: s.node(), At: s.now(), Data: data}
+	s.logHistoryError(&jobspec.Job{Name: name}, s.history.AddAnnotation(note))
 }
 
 // miss records and reports missed firings that will not appear as missed in any state's outbox.

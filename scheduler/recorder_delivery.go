@@ -73,7 +73,7 @@ func (s *recorder) isShared(p *published) bool {
 // complete writes a run's record if the node that ran the job has not delivered it in time. It returns false
 // while it is still waiting for the record, and also just after writing it.
 func (s *recorder) complete(p *published) bool {
-	e := s.plan.byName[p.Job]
+	e := s.plan.byID[p.Job]
 	if p.inferred || e == nil || !outcome.AwaitsRecord(p.Outcome, s.describeAgent()) {
 		return true
 	}

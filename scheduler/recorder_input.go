@@ -48,7 +48,7 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 		Polls: job.Poll != nil, MayRunUnseen: s.roles.mayRunUnseen(e.chain), Decisions: e.decided.rows,
 	}
 	if e.chain != nil {
-		described.Chain = e.chain.name
+		described.Chain = e.chain.id
 		described.HasLostAfter = contactLimitOf(job, e.chain.lane).LostAfter != 0
 		described.NeedsNoMajority = e.chain.mayRunAlone()
 		described.SharesBacklog = len(e.chain.firsts) > 1

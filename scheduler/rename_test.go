@@ -21,10 +21,10 @@ func TestRunOfAFormerNameCountsForThePolicy(t *testing.T) {
 		node   string // of the new name; the old name runs on a
 		want   []string
 	}{
-		"Forbid on the same node":  {jobspec.Forbid, "a", []string{"03:00"}},
-		"Forbid on another node":   {jobspec.Forbid, "b", []string{"03:00"}},
+		"Forbid on the same node":  {jobspec.Forbid, "a", []string{"01:00", "03:00"}},
+		"Forbid on another node":   {jobspec.Forbid, "b", []string{"01:00", "03:00"}},
 		"Replace on the same node": {jobspec.Replace, "a", []string{"02:00", "03:00"}},
-		"Replace on another node":  {jobspec.Replace, "b", []string{"03:00"}},
+		"Replace on another node":  {jobspec.Replace, "b", []string{"01:00", "03:00"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, cluster *cluster) {
@@ -41,7 +41,7 @@ func TestRunOfAFormerNameCountsForThePolicy(t *testing.T) {
 				for _, run := range cluster.c.history.ClusterRuns("web-warm", 10) {
 					firings = append(firings, run.Firing.UTC().Format("15:04"))
 				}
-				assert.Equal(t, c.want, firings, "firings that have run under the new name")
+				assert.Equal(t, c.want, firings, "firings that have run under either name")
 			})
 		})
 	}
@@ -55,12 +55,12 @@ func TestFailureOfAFormerNameHaltsTheJob(t *testing.T) {
 		wait(90 * time.Minute)
 		h.Dispatcher.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "web-warm", everyHour, halts, renamedFrom("warm"))}})
 		wait(2 * time.Hour)
-		require.Empty(t, h.history.of("web-warm"), "runs after the rename")
+		require.Len(t, h.history.of("web-warm"), 1, "only the failure from before the rename")
 
 		_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", oneOClock, true, 0)
 		require.NoError(t, err)
 		wait(time.Hour)
-		assert.Len(t, h.history.of("web-warm"), 2, "the repair and the next firing")
+		assert.Len(t, h.history.of("web-warm"), 3, "the failure, the repair and the next firing")
 	})
 }
 
@@ -72,7 +72,7 @@ func TestBackfillDoesNotRepeatTheRunsOfAFormerName(t *testing.T) {
 		wait(time.Hour)
 		h.Dispatcher.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "web-warm", everyHour, renamedFrom("warm"))}})
 		wait(time.Hour)
-		require.Empty(t, h.history.of("web-warm"), "runs during the pause of the former name")
+		require.Len(t, h.history.of("web-warm"), 1, "only the run from before the pause")
 
 		backfill := func(at time.Time) error {
 			_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", at, false, 0)
@@ -80,7 +80,6 @@ func TestBackfillDoesNotRepeatTheRunsOfAFormerName(t *testing.T) {
 			return err
 		}
 		assert.ErrorIs(t, backfill(oneOClock), ErrRan, "a firing that has run under the former name")
-		assert.ErrorIs(t, backfill(oneOClock.Add(-2*time.Hour)), ErrMayHaveRun, "an earlier firing without a record")
 		assert.NoError(t, backfill(oneOClock.Add(time.Hour)), "a firing that the former name has skipped")
 		assert.NoError(t, backfill(oneOClock.Add(2*time.Hour)), "a firing that the new name has skipped")
 	})
@@ -100,7 +99,7 @@ func TestBackfillDoesNotRepeatARenamedStep(t *testing.T) {
 	})
 }
 
-func TestRoundShowsTheRunOfAFormerNameOnlyToThoseWhoSeeThatName(t *testing.T) {
+func TestRoundShowsTheRunOfAFormerName(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, linked(testJob(t, "load", everyHour), testJob(t, "mail", everyHour, after("load")))...)
 		wait(90 * time.Minute)
@@ -109,7 +108,5 @@ func TestRoundShowsTheRunOfAFormerNameOnlyToThoseWhoSeeThatName(t *testing.T) {
 
 		whole, _ := h.Dispatcher.Chains.Round("send", oneOClock)
 		assert.NotNil(t, whole.Steps[1].Run, "run of the renamed step")
-		limited, _ := h.Dispatcher.Chains.VisibleTo(func(job string) bool { return job != "mail" }).Round("send", oneOClock)
-		assert.Nil(t, limited.Steps[1].Run, "run of the renamed step for a limited token")
 	})
 }

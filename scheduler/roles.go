@@ -52,8 +52,8 @@ func haveSameOwner(j, other *jobspec.Job, v *election.View) bool {
 }
 
 // Role implements core.Cluster.
-func (r *roles) Role(key, job string) core.Role {
-	l, e := core.LaneOf(key), r.plan.configured(job)
+func (r *roles) Role(key string, job core.JobID) core.Role {
+	l, e := core.LaneOf(key), r.plan.withID(job)
 	switch {
 	case r.plan.abandons(key):
 		return core.Recorder
@@ -82,19 +82,19 @@ func (r *roles) ownerIsShutOut(key string, e *trackedJob) bool {
 	if r.view == nil || !r.view.IsConfined(e.owner.Owner) {
 		return false
 	}
-	namesake := r.plan.configured(core.Name(key))
+	namesake := r.plan.withID(core.JobOf(key))
 	return namesake == nil || namesake.chain != e.chain
 }
 
 // Alternates implements core.Cluster.
-func (r *roles) Alternates(job string) core.Alternates {
-	e := r.plan.configured(job)
+func (r *roles) Alternates(job core.JobID) core.Alternates {
+	e := r.plan.withID(job)
 	if e == nil || e.chain == nil || e.chain.lane != sharedLane {
 		return core.Alternates{}
 	}
 	all := core.Alternates{Nodes: e.job.Alternates(r.view)}
 	isInformed := r.reachable && !r.unconfirmed && !e.held && !r.plan.lacks(e.chain.key())
-	canStart := r.phase == phaseRunning && e.job.TakesRetriesHere() && !r.lacks(job)
+	canStart := r.phase == phaseRunning && e.job.TakesRetriesHere() && !r.lacks(e.name)
 	if isInformed && canStart && len(all.Nodes) > 0 && !r.view.Stopping() {
 		all.Self = r.node()
 	}
@@ -102,8 +102,8 @@ func (r *roles) Alternates(job string) core.Alternates {
 }
 
 // Fallback implements core.Cluster.
-func (r *roles) Fallback(name string) core.Fallback {
-	if c := r.plan.named(name); c != nil {
+func (r *roles) Fallback(chain core.JobID) core.Fallback {
+	if c := r.plan.named(sharedLane.Key(chain)); c != nil {
 		return c.fallback
 	}
 	return core.Fallback{}
@@ -117,7 +117,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.awaitOthers()
 	}
 	if r.view.Outvoted() {
-		r.outvoted = millis(r.now()) // an earlier time would let a renamed job repeat a firing
+		r.outvoted = millis(r.now()) // an earlier time would let a job repeat a firing of a job that it replaces
 	}
 	if r.reachable && !reachable {
 		r.lost = time.Now()
@@ -153,6 +153,7 @@ func (r *roles) assign() {
 		if leads {
 			r.refreshApprovals()
 		}
+		r.storeNamings()
 		r.loop.ClusterChanged()
 	}
 	canStore := r.reachable && r.view != nil && r.view.Quorate()
@@ -172,7 +173,7 @@ func (r *roles) assign() {
 func (r *roles) refreshApprovals() {
 	for _, e := range r.plan.jobs {
 		isSharedApproval := e.job.Approval && e.chain != nil && e.chain.lane == sharedLane
-		if isSharedApproval && r.loop.State(e.chain.key()).Rounds.OldestWaiting(e.name) != 0 {
+		if isSharedApproval && r.loop.State(e.chain.key()).Rounds.OldestWaiting(e.id) != 0 {
 			r.loop.Rewrite(e.chain.key())
 		}
 	}
@@ -208,11 +209,11 @@ func (r *roles) assignChain(c *jobChain) {
 		if changed || e.awaitsRecord || e.job.RetriesElsewhere() && len(r.loop.Rounds(c.key())) > 0 {
 			needsPlan = true
 		}
-		if e.name == c.name {
+		if e.id == c.id {
 			needsFallback = cutOff && !held && mayFallBack
 		} else if changed { // it may have had a state of its own
-			r.loop.Touch(sharedLane.Key(e.name))
-			r.loop.Touch(localLane.Key(e.name))
+			r.loop.Touch(sharedLane.Key(e.id))
+			r.loop.Touch(localLane.Key(e.id))
 		}
 	}
 	if needsFallback != c.inFallback() && r.phase <= phaseRunning {

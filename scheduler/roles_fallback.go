@@ -71,7 +71,7 @@ func (c *jobChain) mayRunAlone() bool {
 // switchLane moves the new firings of a chain to the fallback lane, or back.
 func (r *roles) switchLane(c *jobChain) {
 	if c.inFallback() {
-		c.fallback.End(r.loop, c.name)
+		c.fallback.End(r.loop, c.id)
 	} else {
 		c.fallback.Begin(r.loop, r.plan.chainIn(c, sharedLane), millis(r.now()))
 	}

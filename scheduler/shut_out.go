@@ -26,12 +26,12 @@ type holding struct {
 type shutOut struct {
 	checked   time.Time
 	suspected map[holding]bool
-	byJob     map[string][]core.Holder // holders suspected in two consecutive searches; see core.JobFacts
+	byJob     map[core.JobID][]core.Holder // holders suspected in two consecutive searches; see core.JobFacts
 }
 
 // holdings returns the jobs that the shared states show as granted.
-func (r *roles) holdings() map[holding][]string {
-	all := make(map[holding][]string)
+func (r *roles) holdings() map[holding][]core.JobID {
+	all := make(map[holding][]core.JobID)
 	for _, key := range r.loop.Keys() {
 		if core.LaneOf(key) != sharedLane {
 			continue
@@ -71,7 +71,7 @@ func (r *roles) findShutOut() time.Duration {
 	}
 
 	before := r.shutOut.suspected
-	r.shutOut = shutOut{checked: time.Now(), suspected: make(map[holding]bool), byJob: make(map[string][]core.Holder)}
+	r.shutOut = shutOut{checked: time.Now(), suspected: make(map[holding]bool), byJob: make(map[core.JobID][]core.Holder)}
 	for h, jobs := range r.holdings() {
 		if !r.hasEndedOutside(h, jobs) {
 			continue
@@ -89,13 +89,13 @@ func (r *roles) findShutOut() time.Duration {
 
 // hasEndedOutside reports whether the holder is a connected, confined worker that has lost access to the state
 // and, according to its records, is no longer running any of the given jobs.
-func (r *roles) hasEndedOutside(h holding, jobs []string) bool {
+func (r *roles) hasEndedOutside(h holding, jobs []core.JobID) bool {
 	node := r.nodeOf(h.holder)
 	if !r.view.IsConfined(node) || !r.connected(node) {
 		return false
 	}
-	if e := r.plan.configured(h.key); e != nil && e.job.AdmitsConfined(node, r.view.TagsOf(node)) {
+	if e := r.plan.withID(core.JobOf(h.key)); e != nil && e.job.AdmitsConfined(node, r.view.TagsOf(node)) {
 		return false
 	}
-	return !slices.ContainsFunc(jobs, func(job string) bool { return len(r.history.Host(node).Running(job)) > 0 })
+	return !slices.ContainsFunc(jobs, func(job core.JobID) bool { return len(r.history.Host(node).Running(r.plan.names().Name(job))) > 0 })
 }

@@ -23,7 +23,7 @@ func (s *stores) setStateError(key string, err error) {
 		return
 	}
 	if s.stateErrors[key] == nil {
-		s.log.Error("the jobs that need this state do not run", "state", core.Name(key), "error", err)
+		s.log.Error("the jobs that need this state do not run", "state", core.JobOf(key), "error", err)
 	}
 	s.stateErrors[key] = err
 }
@@ -33,10 +33,10 @@ func (s *stores) stateError(e *trackedJob) string {
 	if len(s.stateErrors) == 0 {
 		return ""
 	}
-	for _, key := range []string{e.chain.key(), e.chain.lane.Key(e.name)} {
+	for _, key := range []string{e.chain.key(), e.chain.lane.Key(e.id)} {
 		err := s.stateErrors[key]
 		if errors.Is(err, core.ErrFormat) {
-			return fmt.Sprintf("the stored state of %s is damaged, or from a later version: upgrade this node, or rename that job", core.Name(key))
+			return fmt.Sprintf("the stored state of %s is damaged, or from a later version: upgrade this node, or give that job a new name without renamedFrom", core.JobOf(key))
 		}
 		if err != nil {
 			return err.Error()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -96,16 +97,11 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 
 // completeStatus adds LastRun, Lineage and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
-	if s.Job.Crontab != nil || s.Job.RenamedFrom != "" {
+	if s.Job.Crontab != nil || !d.history.Names().IsEmpty() {
 		s.Lineage = d.history.LineageOf(s.Job.Name)
 	}
 	if last, ok := d.history.LastRun(s.Job.Name); ok && s.HasRun(&last) {
 		s.LastRun = new(last) // &last would allocate for a job without runs too
-	}
-	if s.LastRun == nil && s.Job.RenamedFrom != "" {
-		if last, ok := d.history.LastRun(s.Job.RenamedFrom); ok {
-			s.LastRun = new(last)
-		}
 	}
 	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)
@@ -116,7 +112,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []JobStatus {
 	var open *openRounds
 	var shown *display.Chain // Built on demand, because most chains are idle.
-	var grants map[string][]Grant
+	var grants map[core.JobID][]Grant
 	for _, e := range jobs {
 		if e.job == nil || e.chain == nil { // It was removed meanwhile.
 			continue
@@ -127,7 +123,7 @@ func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []Job
 			grants = d.roles.grantsOfOtherNodes(open)
 		}
 		s := d.inspector.status(open, e)
-		s.Grants = grants[e.name]
+		s.Grants = grants[e.id]
 		s.StateError = d.stores.stateError(e)
 		if len(open.Rounds) > 0 || queuesFirings(e.job) {
 			if shown == nil {

@@ -34,6 +34,8 @@ type stores struct {
 	outcomes *recorder
 	// written is called after an update in the background, to carry out its effects.
 	written func()
+	// followNames is Dispatcher.followNames.
+	followNames func()
 
 	*storeStatus
 	disk, memory *store.Local
@@ -193,6 +195,7 @@ func (s *stores) change(key string, read store.Read) ([]byte, error) {
 }
 
 // prepare adjusts a stored value before the loop reads it. Adjustments are needed only after a change of backend.
+// The value may also show that a job has a different ID.
 func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if key == core.SlotsKey {
 		return read, nil
@@ -201,11 +204,15 @@ func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if err != nil {
 		return read, err
 	}
+	if core.LaneOf(key) == sharedLane {
+		s.plan.notice(key, &state)
+		s.followNames()
+	}
 	c := s.plan.named(key)
 	if c != nil && c.key() != key {
 		c = nil // Only runs and rounds are left in this state.
 	}
-	if c != nil && s.plan.continueOnNewBackend(c, s.roles.Role(key, c.name), &state, &read.Fence) {
+	if c != nil && s.plan.continueOnNewBackend(c, s.roles.Role(key, c.id), &state, &read.Fence) {
 		read.Value = state.Encode(key)
 	}
 	return read, nil

@@ -48,7 +48,7 @@ func (w watcher) Rewrite(key string) { w.tell(key, func() { w.loop.Rewrite(key) 
 func (w watcher) Owns(key string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.roles.Role(key, core.Name(key)) != core.Bystander
+	return w.roles.Role(key, core.JobOf(key)) != core.Bystander
 }
 
 // Busy implements store.Watcher.
@@ -62,6 +62,7 @@ func (w watcher) Busy() bool {
 // observed is called when another node has written a state.
 func (w watcher) observed(key string, s *core.State) {
 	delete(w.plan.lacking, key)
+	w.plan.notice(key, s)
 	// The chain may have left the shared lane before this agent started, and its open rounds there must still
 	// finish.
 	if c := w.plan.named(key); c != nil && c.lane != sharedLane && len(s.Rounds) > 0 && !w.roles.abandons(sharedLane) {
@@ -69,7 +70,7 @@ func (w watcher) observed(key string, s *core.State) {
 	}
 	w.plan.sweep(key)
 	// Without a quorum or the lease, this node's role for a PreferLeader job depends on the stored state.
-	if e := w.plan.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
+	if e := w.plan.withID(core.JobOf(key)); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
 		w.roles.stale = true
 	}
 }

@@ -24,7 +24,7 @@ func crontabEntries(jobs []*jobspec.Job) (configured, ofMachine []history.Cronta
 	return configured, ofMachine
 }
 
-// passRunsToSuccessors moves the active runs of renamed jobs and crontab entries to the jobs with the new names.
+// passRunsToSuccessors moves the active runs of renamed crontab entries to the jobs with the new names.
 func (s *supervisor) passRunsToSuccessors() {
 	for _, active := range s.byRun {
 		from, to := active.tracked, s.plan.configured(s.history.PresentName(&active.record))
@@ -60,11 +60,14 @@ func (s *supervisor) outlived(active *activeRun) history.Outlived {
 	return ""
 }
 
-// activeRunsNamed returns the active runs of a job, and the active runs that began under its name.
+// activeRunsNamed returns the active runs of a job, and those of crontab entries that began under its name.
 func (s *supervisor) activeRunsNamed(name string) []*activeRun {
-	activeRuns := slices.Clone(s.plan.recorded(name).activeRuns)
+	var activeRuns []*activeRun
+	if e := s.plan.tracked(name); e != nil {
+		activeRuns = slices.Clone(e.activeRuns)
+	}
 	for _, active := range s.byRun {
-		if active.record.Job == name && active.tracked.name != name {
+		if active.record.Job == name && active.tracked.name != name && active.job.Entry != nil {
 			activeRuns = append(activeRuns, active)
 		}
 	}

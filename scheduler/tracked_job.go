@@ -11,10 +11,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// trackedJob is the state of one job name. After the job is removed, it is kept until the last active run has
+// trackedJob is the state of one job, also across renames. After the job is removed, it is kept until the last active run has
 // finished.
 type trackedJob struct {
-	name    string
+	id      core.JobID
+	name    string       // the present name
 	job     *jobspec.Job // nil while no such job is configured
 	lastJob *jobspec.Job // the last known definition; never nil
 	chain   *jobChain    // nil if job is nil
@@ -39,6 +40,14 @@ type trackedJob struct {
 }
 
 var undecided = new(election.Decision)
+
+// ifConfigured returns nil if e is nil or was removed, and otherwise e.
+func (e *trackedJob) ifConfigured() *trackedJob {
+	if e == nil || e.job == nil {
+		return nil
+	}
+	return e
+}
 
 // chained reports whether the job is part of a DAG or of a chain with several jobs.
 func (e *trackedJob) chained() bool {

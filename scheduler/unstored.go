@@ -21,8 +21,8 @@ type scheduleTime struct {
 	Since core.Time
 }
 
-// saveScheduleTimes stores times by the names of their chains, or deletes the value if there are none.
-func (p *jobTable) saveScheduleTimes(name string, all map[string]scheduleTime) {
+// saveScheduleTimes stores times by the IDs of their chains, or deletes the value if there are none.
+func (p *jobTable) saveScheduleTimes(name string, all map[core.JobID]scheduleTime) {
 	switch {
 	case len(all) > 0:
 		value, _ := json.Marshal(all) // cannot fail for numbers and text
@@ -43,10 +43,10 @@ func (p *jobTable) keepUnstored(decided bool) {
 	if p.unstoredKept || !p.durable {
 		return
 	}
-	all := make(map[string]scheduleTime)
+	all := make(map[core.JobID]scheduleTime)
 	for _, c := range p.chains {
 		if c.lane == sharedLane && p.loop.State(c.key()).Progress.Timetable != c.table.Sum {
-			all[c.name] = scheduleTime{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
+			all[c.id] = scheduleTime{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
 		}
 	}
 	p.saveScheduleTimes(unstoredValue, all)
@@ -56,11 +56,11 @@ func (p *jobTable) keepUnstored(decided bool) {
 // restoreUnstored loads the times that the previous agent saved with keepUnstored. It ignores times from
 // before a backend change, and times so old that the clock was probably not set.
 func (p *jobTable) restoreUnstored() {
-	var all map[string]scheduleTime
+	var all map[core.JobID]scheduleTime
 	_ = json.Unmarshal(p.history.LocalKV.Get(unstoredValue), &all) // there is usually none
 	oldest := max(millis(p.backend.Since), millis(p.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {
-		if u := all[c.name]; c.lane == sharedLane && u.Sum == c.table.Sum && u.Since >= oldest {
+		if u := all[c.id]; c.lane == sharedLane && u.Sum == c.table.Sum && u.Since >= oldest {
 			c.loadedBeforeRestart = u.Since
 			for _, ran := range spansOf(p.history.Handled(c.name, timeOf(u.Since), "")) { // the history may drop those runs before the majority returns
 				if ran.Has(c.table.Next(c.loadedBeforeRestart)) {

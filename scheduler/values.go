@@ -164,7 +164,8 @@ func howToRepeat(source string) string {
 
 // valueFrom returns a value of the job that a granted run names as its source. job may be "".
 func (s *supervisor) valueFrom(g core.Start, job, name string) (passedValue, error) {
-	i := slices.IndexFunc(g.Sources, func(s core.Source) bool { return s.Job == job })
+	id := s.plan.names().ID(job)
+	i := slices.IndexFunc(g.Sources, func(s core.Source) bool { return s.Job == id })
 	switch {
 	case i < 0, g.Sources[i].Status == core.DidNotRun:
 		return passedValue{}, nil
@@ -173,7 +174,7 @@ func (s *supervisor) valueFrom(g core.Start, job, name string) (passedValue, err
 	case g.Sources[i].Status == core.NotInRound:
 		return passedValue{}, fmt.Errorf("%w, because this round began without a job named %s", errNotRecorded, job)
 	}
-	e := s.plan.recorded(job)
+	e := s.plan.recorded(id)
 	record := s.plan.runWithID(e, s.plan.nodeFilterOfLane(core.LaneOf(g.Chain)), g.Sources[i].Record)
 	if record == nil {
 		return passedValue{}, fmt.Errorf("the record of %s has not reached this node within ten minutes", job)

@@ -117,7 +117,7 @@ func (s *supervisor) recall(ctx context.Context, at time.Time, jobs ...string) {
 	}
 	runs := make(map[*trackedJob][]*history.Run)
 	for _, r := range records {
-		if e := s.plan.byName[r.Job()]; r.Run != nil && e != nil && e.chain != nil {
+		if e := s.plan.tracked(s.history.JobOf(r)); r.Run != nil && e != nil && e.chain != nil {
 			runs[e] = append(runs[e], r.Run)
 		}
 	}
@@ -144,7 +144,7 @@ func (s *supervisor) recallAll(wanted []core.Mark) {
 		ctx, cancel := context.WithTimeout(context.Background(), recallLimit)
 		defer cancel()
 		for _, m := range wanted {
-			s.recall(ctx, timeOf(m.At), m.Job)
+			s.recall(ctx, timeOf(m.At), s.plan.names().Name(m.Job))
 		}
 	})
 }

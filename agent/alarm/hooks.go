@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -54,7 +55,8 @@ func (w *hookWatcher) apply(s Settings) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.settings = s
-	before := w.byName
+	names := w.cfg.History.Names()
+	before := underPresentNames(w.byName, names)
 	w.jobs = nil
 	w.byName = make(map[string]*watchedJob)
 	w.approvals = nil
@@ -69,7 +71,7 @@ func (w *hookWatcher) apply(s Settings) {
 			continue
 		}
 		shared := s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil
-		j := &watchedJob{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
+		j := &watchedJob{id: names.ID(job.Name), job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
 		j.splay = delays[job.Name]
 		if !j.shared && !job.Local && job.Crontab == nil {
 			w.everyNode[job.Name] = job
@@ -92,6 +94,18 @@ func (w *hookWatcher) apply(s Settings) {
 		w.byName[job.Name] = j
 	}
 	w.retire(before)
+}
+
+// underPresentNames returns the jobs of an earlier configuration by the names that they have now.
+func underPresentNames(jobs map[string]*watchedJob, names core.Names) map[string]*watchedJob {
+	if jobs == nil || names.IsEmpty() {
+		return jobs
+	}
+	present := make(map[string]*watchedJob, len(jobs))
+	for _, j := range jobs {
+		present[names.Name(j.id)] = j
+	}
+	return present
 }
 
 // isEnabled reports whether there is anything to check: the cluster, the heartbeat, or a job that has or had a limit

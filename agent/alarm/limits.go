@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -15,6 +16,7 @@ import (
 
 // watchedJob is a job with limits.
 type watchedJob struct {
+	id       core.JobID
 	job      *jobspec.Job
 	timesSum uint64        // job.TimesSum
 	splay    time.Duration // on the node whose runs are checked

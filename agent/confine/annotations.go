@@ -64,7 +64,7 @@ func (s *sender) aboutOwnFirings(n *history.Annotation, skip *scheduler.Skip) bo
 
 // aboutOwnClaim allows what the worker could also write to the job's state.
 func (s *sender) aboutOwnClaim(n *history.Annotation, release *core.Release) bool {
-	return !n.HostJob && release.Job == n.Job && s.hasState(n.Job)
+	return !n.HostJob && release.Job == s.names.ID(n.Job) && s.hasState(n.Job)
 }
 
 func (s *sender) aboutOwnRun(n *history.Annotation, _ *history.Tombstone) bool {

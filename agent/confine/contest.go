@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -73,18 +74,18 @@ func admitted(job *jobspec.Job, members []Member) (workers []string) {
 	return workers
 }
 
-// runsByNode returns the Leader and PreferLeader jobs that each node is running, according to the states or the history.
-// Only the history shows a run that has started without a majority.
-func (g *Guard) runsByNode(jobs []*jobspec.Job, holdings map[string][]string) map[string][]string {
-	hasOwner := make(map[string]bool, len(jobs))
+// runsByNode returns the keys of the Leader and PreferLeader jobs that each node is running, according to the states or
+// the history. Only the history shows a run that has started without a majority.
+func (g *Guard) runsByNode(jobs []*jobspec.Job, names core.Names, holdings map[string][]string) map[string][]string {
+	hasOwner := make(map[core.JobID]bool, len(jobs))
 	for _, job := range jobs {
-		hasOwner[job.Name] = job.ClusterPolicy != election.EveryNode
+		hasOwner[names.ID(job.Name)] = job.ClusterPolicy != election.EveryNode
 	}
 	runs := make(map[string][]string, len(holdings))
 	maps.Copy(runs, holdings)
 	for _, run := range g.cfg.History.ClusterStarted() {
-		if hasOwner[run.Job] && !slices.Contains(runs[run.Node], run.Job) {
-			runs[run.Node] = append(slices.Clip(runs[run.Node]), run.Job)
+		if id := names.ID(run.Job); hasOwner[id] && !slices.Contains(runs[run.Node], string(id)) {
+			runs[run.Node] = append(slices.Clip(runs[run.Node]), string(id))
 		}
 	}
 	return runs
@@ -110,7 +111,7 @@ func (g *Guard) assignContest(jobs []*jobspec.Job, members []Member, senders map
 		}
 		s.scope.Contest = contest
 		for _, node := range removed {
-			if slices.ContainsFunc(runs[node], s.hasState) {
+			if slices.ContainsFunc(runs[node], func(key string) bool { return s.hasStateOf(core.JobID(key)) }) {
 				s.scope.RemovedHolders = append(s.scope.RemovedHolders, node)
 			}
 		}

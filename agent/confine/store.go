@@ -139,20 +139,21 @@ func leavesRoom(counter uint64, now core.Time) bool { return now > 0 && counter 
 // rewrite each key.
 func allowsValue(scope gossip.Scope, key string, value, before []byte) bool {
 	state, plausible := core.DecodePlausible(key, value)
-	if !plausible {
+	isInScope := func(job core.JobID) bool { return has(scope.Keys, string(job)) }
+	if namesForeignJob := state.Naming.ID != "" && !isInScope(state.Naming.ID); !plausible || namesForeignJob {
 		return false
 	}
-	foreign := slices.DeleteFunc(state.Jobs(), func(job string) bool { return has(scope.Keys, job) })
+	foreign := slices.DeleteFunc(state.Jobs(), isInScope)
 	if len(foreign) == 0 {
 		return true
 	}
 
 	earlier, _ := core.Decode(key, before) // A damaged state has no jobs.
 	present := earlier.Jobs()
-	return !slices.ContainsFunc(foreign, func(job string) bool { return !has(present, job) })
+	return !slices.ContainsFunc(foreign, func(job core.JobID) bool { return !has(present, job) })
 }
 
-func has(sorted []string, name string) bool {
+func has[T ~string](sorted []T, name T) bool {
 	_, found := slices.BinarySearch(sorted, name)
 	return found
 }

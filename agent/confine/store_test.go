@@ -21,7 +21,7 @@ func (noClient) Observe(string, []byte) {}
 func TestStoreRequests(t *testing.T) {
 	const now = core.Time(1_800_000_000_000)
 	stateWith := func(job string) []byte {
-		return core.State{Rounds: core.Rounds{{Firing: now, Work: []core.Work{{Job: job, Attempt: 1}}}}}.Encode("sitemap")
+		return core.State{Rounds: core.Rounds{{Firing: now, Work: []core.Work{{Job: core.JobID(job), Attempt: 1}}}}}.Encode("sitemap")
 	}
 	ballot := register.Ballot{Epoch: now, Round: 1, Process: 1}
 	read := register.Ballot{Process: 1, Write: 1}

@@ -10,7 +10,7 @@ import (
 )
 
 // The problem of the job that has stopped a round stands in for the blocked steps. That problem ends early if the job is
-// removed or renamed, or if many manual runs push its failure out of the recent records. The first blocked step then counts as
+// removed, or if many manual runs push its failure out of the recent records. The first blocked step then counts as
 // missed, because its work is still undone.
 
 // Prerequisite holds the recent records, oldest first, of one of the jobs that the evaluated job lists in its "after"
@@ -29,7 +29,7 @@ type blockedRound struct {
 }
 
 // NewestSkip combines the skips of a job in one round for Timeline.NewestSkip. It returns nil if there are none. If a repair
-// skips a blocked step because a renamed job is not part of the round, the step still counts as blocked.
+// skips a blocked step because an added job is not part of the round, the step still counts as blocked.
 func NewestSkip(ofRound []scheduler.Skip) *scheduler.Skip {
 	if len(ofRound) == 0 {
 		return nil
@@ -127,7 +127,7 @@ func (p *Prerequisite) hasRecordWithoutRun(round time.Time) bool {
 }
 
 // firstUndone returns the jobs at which a blocked round must continue: the earliest jobs before the step that have not
-// succeeded in the round, or else the step itself. A renamed job is among them, because its new name has no records.
+// succeeded in the round, or else the step itself. An added job is among them, because it has no records.
 func (e *evaluator) firstUndone(m *history.Missed) (first []ChainJob) {
 	if e.Chain == nil {
 		e.needs = NeedsChain

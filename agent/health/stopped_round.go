@@ -34,7 +34,7 @@ type stop struct {
 	isFinal bool
 }
 
-// joinedLater reports whether a step was added to the chain, or renamed, after the round had stopped.
+// joinedLater reports whether a step was added to the chain after the round had stopped.
 func (s stop) joinedLater(step *ChainJob) bool {
 	return s.isFinal && !step.WasSkipped && len(step.Runs) == 0
 }

@@ -14,7 +14,7 @@ var outcomes = []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCance
 
 // archivedRuns returns the newest runs of a job that has no recent ones, as after a restore. The oldest comes first.
 func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (runs []api.Run) {
-	q := recordsOf(job.Job)
+	q := recordsOf(job)
 	q.Node, q.Status = scope.HostOf(job), outcomes
 	if !scope.Cluster {
 		q.Node = scope.Node

@@ -21,8 +21,7 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	chains := h.dispatcher.Chains.VisibleTo(tokenOf(r).filter())
-	c, _ := chains.Round(jobName(r), at)
+	c, _ := h.dispatcher.Chains.Round(jobName(r), at)
 	fingerprints := c.Fingerprints(tokenOf(r).filter()) // without the archive, as when a condition is checked
 	h.dropPresumed(c)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
@@ -30,7 +29,7 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 		if err != nil {
 			return err
 		}
-		c, _ = chains.Round(jobName(r), c.At, records...)
+		c, _ = h.dispatcher.Chains.Round(jobName(r), c.At, records...)
 		h.dropPresumed(c)
 	}
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
@@ -143,7 +142,7 @@ func (h *controlRoutes) decide(w response, r *http.Request, name string, at time
 	case at.IsZero():
 		at = request.Firing.Time
 	}
-	at, err = h.dispatcher.Chains.VisibleTo(tokenOf(r).filter()).Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
+	at, err = h.dispatcher.Chains.Decide(r.Context(), scheduler.Approval{Job: name, Sees: tokenOf(r).filter(), At: at, Granted: request.Decision == api.Approve,
 		By: tokenOf(r).author(request.By), Reason: request.Reason, Again: request.Again, IfUnchanged: request.IfUnchanged})
 	h.actions.keep(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)

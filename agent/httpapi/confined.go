@@ -18,6 +18,9 @@ var errAskVoter = codedConflict(api.CodeAskVoter, peer.ErrAskVoter.Error())
 func (c catalog) confine(all router) router {
 	for i, rt := range all {
 		all[i].handler = func(w response, r *http.Request) error {
+			if c.isFormerNameOfHiddenJob(rt, r) {
+				return errNotFound
+			}
 			if err := c.admitConfined(rt, r); err != nil {
 				return err
 			}

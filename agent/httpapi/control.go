@@ -139,7 +139,7 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	if err := h.dispatcher.Chains.VisibleTo(tokenOf(r).filter()).CheckUnchanged(jobName(r), at, p.Get("if_unchanged")); err != nil {
+	if err := h.dispatcher.Chains.CheckUnchanged(jobName(r), at, p.Get("if_unchanged"), tokenOf(r).filter()); err != nil {
 		return jobError(jobName(r), err)
 	}
 	with := r.URL.Query()["with"]

@@ -28,15 +28,8 @@ func (n localNode) otherNode(r *http.Request) string {
 	return node
 }
 
-// find returns the job of a name that belongs to the host in the parameter node, or else this node's. The job is as the
-// token of the request may see it.
+// find returns the job of a name that belongs to the host in the parameter node, or else this node's.
 func (c catalog) find(r *http.Request, name string) (scheduler.JobStatus, bool) {
-	job, ok := c.lookUp(r, name)
-	return inspect.AsVisible(job, tokenOf(r).sees), ok
-}
-
-// lookUp is find without regard to the token.
-func (c catalog) lookUp(r *http.Request, name string) (scheduler.JobStatus, bool) {
 	if node := c.local.otherNode(r); node != "" {
 		if job, ok := c.OnHost(node, name); ok {
 			return job, true

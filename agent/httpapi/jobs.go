@@ -72,7 +72,7 @@ func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) e
 	answer := api.Runs{Name: job.Job.Name}
 	scope := h.catalog.Runs(clusterScope(r) || job.Host != "").Shown(job)
 	if answer.OnNode = h.selectedNode(r, job); answer.OnNode != "" {
-		answer.Runs, answer.Missed = h.recordedOn(answer.OnNode, job.Job)
+		answer.Runs, answer.Missed = h.recordedOn(answer.OnNode, job)
 	} else {
 		answer.Runs, answer.Missed = scope.Recorded(answer.Name)
 		if len(answer.Runs) == 0 {

@@ -40,6 +40,13 @@ func (rt route) admitLimited(r *http.Request) error {
 	return nil
 }
 
+// isFormerNameOfHiddenJob reports whether a request names a job that has since been renamed beyond the patterns of the token.
+// The history would answer with the records of all its names.
+func (c catalog) isFormerNameOfHiddenJob(rt route, r *http.Request) bool {
+	isLimited := rt.namesJob() && tokenOf(r).jobs != ""
+	return isLimited && !tokenOf(r).sees(c.history.Names().Present(jobName(r), 0))
+}
+
 func (rt route) namesJob() bool { return strings.HasPrefix(rt.pattern, "/jobs/{name}") }
 
 // sees reports whether the token may be used for a job.

@@ -44,10 +44,10 @@ func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) e
 	}
 	return h.streams.events(w, r, func(s *eventStream) error {
 		elsewhere := h.local.otherNode(r) != ""
-		if log, id, ok := h.dispatcher.Logs(name); ok && !elsewhere && !h.isHiddenRun(r, id) {
+		if log, id, ok := h.dispatcher.Logs(name); ok && !elsewhere {
 			return newCursor(r, id+liveLine).follow(s, log, !follow)
 		}
-		recent := inspect.WithFormerName(h.history, job.Job).RecentRuns(name, 1)
+		recent := h.history.RecentRuns(name, 1)
 		newest, ok := newestOf(recent, pollsOf(h.history.Host(h.local.Name()), name))
 		if !ok || elsewhere {
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
@@ -164,7 +164,7 @@ func (h *runRoutes) remoteRun(r *http.Request, status scheduler.JobStatus) (newe
 	} else if !clusterScope(r) || status.Job.Local {
 		return newest, false
 	}
-	records = inspect.WithFormerName(records, status.Job)
+	records = inspect.Listed(records, status)
 	newest, ok = newestOf(records.ClusterRuns(job, inspect.ShownRuns), pollsOf(records, job), records.Running(job))
 	return newest, ok && newest.Node != h.local.Name()
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file narrows the answers about a job that runs on every node to the node in the parameter node.
@@ -29,7 +28,7 @@ func (h *jobRoutes) selectedNode(r *http.Request, job scheduler.JobStatus) strin
 
 // recordedOn returns the newest runs and missed firings of a job on one node, oldest first. It reads the archive, because
 // all nodes share one list of recent records.
-func (h *jobRoutes) recordedOn(node string, job *jobspec.Job) (runs []api.Run, missed []api.Missed) {
+func (h *jobRoutes) recordedOn(node string, job scheduler.JobStatus) (runs []api.Run, missed []api.Missed) {
 	q := recordsOf(job)
 	q.Node, q.Status = node, outcomes
 	records, _, _ := h.archive.Page(q, "", inspect.ShownRuns) // RecordsFrom covers a file that cannot be read
@@ -45,7 +44,7 @@ func (h *jobRoutes) recordedOn(node string, job *jobspec.Job) (runs []api.Run, m
 }
 
 // narrowWhy limits the records in an answer to one node.
-func (h *jobRoutes) narrowWhy(why *api.Why, job *jobspec.Job, node string) {
+func (h *jobRoutes) narrowWhy(why *api.Why, job scheduler.JobStatus, node string) {
 	why.OnNode = node
 	why.Runs, why.Missed = h.recordedOn(node, job)
 	why.Running = slices.DeleteFunc(why.Running, func(r api.RunningRun) bool { return r.Node != node })

@@ -44,7 +44,7 @@ func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 	switch {
 	case !recorded && !configured:
 		return run, errNotFound
-	case !recorded && (node == "" || h.isHiddenRun(r, id)):
+	case !recorded && node == "":
 		return run, unknownRun(id)
 	case strings.ContainsAny(id, "\r\n"): // The ID becomes part of a line in an event stream.
 		return run, unknownRun(id)
@@ -136,6 +136,17 @@ func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.L
 		}
 	}
 	return lines, err
+}
+
+// findJobRun is findRun for the job that a request names, under each of its names.
+func (h *runRoutes) findJobRun(r *http.Request, id, node string) (history.Run, bool) {
+	job, _ := h.catalog.find(r, jobName(r))
+	for _, name := range append([]string{jobName(r)}, formerNamesOnHost(job)...) {
+		if run, found := h.findRun(name, id, node); found {
+			return run, true
+		}
+	}
+	return history.Run{}, false
 }
 
 // findRun returns the record of a run of any node. node is where the run is expected, or "".

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -25,7 +24,7 @@ func (h *jobRoutes) problems(w response, r *http.Request) error {
 		shown := []api.OpenProblem{}
 		for _, p := range list(r.Context()).Problems {
 			selected := len(kinds) == 0 || slices.Contains(kinds, p.Kind)
-			isVisible := p.Job == "" || tokenOf(r).sees(p.Job) && !h.isHiddenProblem(r, p.OpenProblem)
+			isVisible := p.Job == "" || tokenOf(r).sees(p.Job)
 			if selected && !p.Past && isVisible {
 				shown = append(shown, visibleProblem(r, p.OpenProblem))
 			}
@@ -50,8 +49,7 @@ func visibleProblem(r *http.Request, p api.OpenProblem) api.OpenProblem {
 // describer returns the function that makes the entries of jobs for a request. With cluster scope, it judges them.
 func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job {
 	if !h.aboutCluster(r) {
-		entryOf := h.catalog.Describer()
-		return func(status scheduler.JobStatus) api.Job { return entryOf(inspect.AsVisible(status, tokenOf(r).sees)) }
+		return h.catalog.Describer()
 	}
 	return h.clusterDescriber(r)
 }
@@ -60,7 +58,7 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 func (h *jobRoutes) clusterDescriber(r *http.Request) func(scheduler.JobStatus) api.Job {
 	entryOf := h.catalog.ClusterDescriber(r.Context())
 	return func(status scheduler.JobStatus) api.Job {
-		job := entryOf(inspect.AsVisible(status, tokenOf(r).sees))
+		job := entryOf(status)
 		hideOtherJobs(r, &job)
 		return job
 	}

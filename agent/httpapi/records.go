@@ -46,7 +46,7 @@ func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	h.catalog.includeFormerNames(r, &q)
+	h.catalog.includeFormerNames(&q)
 	records, next, err := h.archive.Page(q, p.Get("cursor"), limit)
 	if err != nil {
 		return cursorError(err)
@@ -110,7 +110,7 @@ func (h *archiveRoutes) runSummary(w response, r *http.Request) error {
 	if q.Job != "" {
 		q.Shared = h.sharedJobs()
 	}
-	h.catalog.includeFormerNames(r, &q)
+	h.catalog.includeFormerNames(&q)
 	sums, err := h.archive.Summary(q, width, n)
 	if err != nil {
 		return err

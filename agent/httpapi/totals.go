@@ -24,7 +24,6 @@ func (h *archiveRoutes) sharedJobs() func(job string) bool {
 	shared := make(map[string]bool, len(cfg.Jobs))
 	for _, job := range cfg.Jobs {
 		shared[job.Name] = !job.Local
-		shared[job.RenamedFrom] = !job.Local
 	}
 	return func(job string) bool { return shared[job] }
 }
@@ -39,11 +38,7 @@ func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 		return p.err
 	}
 	countsJobs := q.Job != "" || by == api.TotalsByJob
-	names := h.catalog.includeFormerNames(r, &q)
-	groupOf := history.Record.Node
-	if by == api.TotalsByJob {
-		groupOf = func(record history.Record) string { return names.of(record.Job()) }
-	}
+	h.catalog.includeFormerNames(&q)
 	coverage, err := h.coverage(q)
 	if err != nil {
 		return err
@@ -54,7 +49,7 @@ func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 			q.Shared = h.sharedJobs()
 			q.OnOmitted = func(job string) { omitted[job] = true }
 		}
-		totals, err := h.archive.Totals(q, groupOf)
+		totals, err := h.archive.Totals(q, by == api.TotalsByNode)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +91,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	names := h.catalog.includeFormerNames(r, &q)
+	h.catalog.includeFormerNames(&q)
 	coverage, err := h.coverage(q)
 	if err != nil {
 		return err
@@ -107,7 +102,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 			return nil, err
 		}
 		out := api.RunTimeline{From: api.At(q.From), To: api.At(q.To), Lanes: []api.RunLane{}, RunCoverage: coverage}
-		for i, lane := range joinLanes(lanes, names) {
+		for i, lane := range lanes {
 			countLane(&out, lane)
 			if i < limit {
 				out.Lanes = append(out.Lanes, api.RunLane{Job: lane.Job, Spans: each(lane.Spans, apiSpan)})

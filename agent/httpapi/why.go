@@ -34,7 +34,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	why.Runs, why.Missed = runs.Recorded(j.Name)
 	decider := job
 	if node := h.selectedNode(r, job); node != "" {
-		h.narrowWhy(&why, j, node)
+		h.narrowWhy(&why, job, node)
 		decider.Host = h.local.otherNode(r)
 	}
 	for _, v := range h.decisions(decider, at) {
@@ -73,7 +73,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return !m.Firing.Equal(at) && (m.Count == 0 || outside(m.First, m.Firing))
 	})
 	if len(why.Running)+len(why.Runs)+len(why.Missed) == 0 {
-		if err := h.addArchived(&why, j, at, runs.Cluster); err != nil {
+		if err := h.addArchived(&why, job, at, runs.Cluster); err != nil {
 			return err
 		}
 	}
@@ -142,11 +142,11 @@ func (h *jobRoutes) skipAnnotations(status scheduler.JobStatus, at time.Time) []
 	} else if h.isSingleAgent() {
 		records = records.Host(h.local.Name())
 	}
-	annotations := inspect.WithFormerName(records, status.Job).Annotations(scheduler.SkipKind, job)
+	annotations := inspect.Listed(records, status).Annotations(scheduler.SkipKind, job)
 	if at.IsZero() || len(annotations) > 0 && at.After(annotations[0].At) { // several nodes can have one for the oldest firing
 		return annotations
 	}
-	q := recordsOf(status.Job)
+	q := recordsOf(status)
 	q.Node, q.Kind, q.From = status.Host, scheduler.SkipKind, at
 	older, _ := h.archived(q, func(r history.Record) bool { // after an error, only recent annotations are shown
 		var skip scheduler.Skip
@@ -161,7 +161,7 @@ func (h *jobRoutes) skipAnnotations(status scheduler.JobStatus, at time.Time) []
 }
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
-func (h *jobRoutes) addArchived(why *api.Why, job *jobspec.Job, at time.Time, cluster bool) error {
+func (h *jobRoutes) addArchived(why *api.Why, job scheduler.JobStatus, at time.Time, cluster bool) error {
 	q, missed := recordsOf(job), apirecord.ClusterMissed
 	q.Node, q.From = why.Host, at
 	if !cluster {

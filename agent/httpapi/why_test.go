@@ -25,7 +25,7 @@ func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
 	db.AddMissed(history.Missed{Job: "missed", First: at, Firing: later, At: later, Count: 4, Code: "down"})
 	for _, job := range []string{"late", "missed"} {
 		why := api.Why{Name: job}
-		require.NoError(t, h.addArchived(&why, &jobspec.Job{Name: why.Name}, at, true), "job %s", job)
+		require.NoError(t, h.addArchived(&why, scheduler.JobStatus{Job: &jobspec.Job{Name: why.Name}}, at, true), "job %s", job)
 		assert.Equal(t, 1, len(why.Runs)+len(why.Missed), "number of records in %+v", why)
 	}
 }

@@ -164,7 +164,7 @@ func (s *snapshot) updateCache() {
 	}
 }
 
-// withPresentNames adds the renamed jobs whose former names have changed records.
+// withPresentNames adds the crontab entries whose former names have changed records.
 func (s *snapshot) withPresentNames(changed map[history.HostJob]bool) map[history.HostJob]bool {
 	for change := range maps.Clone(changed) {
 		if name := s.cfg.History.PresentName(&history.Run{Job: change.Job}); name != "" {

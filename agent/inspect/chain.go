@@ -33,8 +33,7 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 		for _, before := range j.After {
 			add(before)
 		}
-		records := s.runs.Of(*status)
-		records.History = WithFormerName(records.History, j)
+		records := s.runs.Shown(*status)
 		chain = append(chain, health.ChainJob{
 			Definition: health.DefinitionOf(j), Name: name, Sources: j.Sources(),
 			Runs: records.Recent(name, math.MaxInt), WasSkipped: len(records.Annotations(scheduler.SkipKind, name)) > 0,

@@ -104,7 +104,6 @@ func (in *Inspector) Overview(ctx context.Context, visible func(job string) bool
 	reader := s.healthReader()
 	overview := api.Overview{Jobs: plain + len(jobs)}
 	for _, status := range jobs {
-		status = AsVisible(status, visible)
 		job := s.briefJob(status)
 		reader.addHealth(&job, &status)
 		if job.Running {

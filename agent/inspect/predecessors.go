@@ -9,13 +9,12 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file deals with runs whose jobs were renamed or removed.
 
-// lineageHistory has the records of a crontab entry or a renamed job under all its names. It leaves out the records
-// of other entries that have had one of these names.
+// lineageHistory has the records of a crontab entry, or of another host's own job, under all its names. It leaves out the
+// records of other jobs that have had one of these names. The history itself resolves the names of all other jobs.
 type lineageHistory struct {
 	History
 	lineage history.Lineage
@@ -23,32 +22,19 @@ type lineageHistory struct {
 
 // withPredecessors adds the records of a job's former names to the records of the job.
 func withPredecessors(records History, job *scheduler.JobStatus) History {
-	if len(job.FormerNames) == 0 && len(job.SharedNames) == 0 {
+	isResolved := job.Host == "" && job.Job.Crontab == nil
+	if isResolved || len(job.FormerNames) == 0 && len(job.SharedNames) == 0 {
 		return records
 	}
 	return lineageHistory{records, job.Lineage}
 }
 
-// WithFormerName adds the records of the name in a job's renamedFrom to the records of the job.
-func WithFormerName(records History, job *jobspec.Job) History {
-	if job.RenamedFrom == "" {
+// Listed returns the records that the lists of a job show. Those of a crontab entry leave out its predecessors.
+func Listed(records History, job scheduler.JobStatus) History {
+	if job.Job.Crontab != nil {
 		return records
 	}
-	return lineageHistory{records, history.Lineage{FormerNames: []string{job.RenamedFrom}}}
-}
-
-// AsVisible returns a job as a token may see it: without its former name, unless that name is visible too.
-func AsVisible(status scheduler.JobStatus, visible func(job string) bool) scheduler.JobStatus {
-	if status.Job == nil || status.Job.RenamedFrom == "" || visible(status.Job.RenamedFrom) {
-		return status
-	}
-	if status.LastRun != nil && status.LastRun.Job != status.Job.Name {
-		status.LastRun = nil
-	}
-	status.Job = new(*status.Job)
-	status.Job.RenamedFrom = ""
-	status.Lineage = history.Lineage{}
-	return status
+	return withPredecessors(records, &job)
 }
 
 // underAllNames returns the last n results of a query for all names of a job. isOwn says which results belong to the job.
@@ -130,9 +116,6 @@ func (in *Inspector) RemovedRuns() []api.RemovedRun {
 	configured := make(map[string]bool)
 	for _, job := range in.local.Config().Jobs {
 		configured[job.Name] = true
-		if !job.Local {
-			configured[job.RenamedFrom] = true
-		}
 	}
 	formerNames := sync.OnceValue(in.formerNamesOfOtherHosts)
 	isShown := func(r *history.Run) bool {
@@ -140,7 +123,7 @@ func (in *Inspector) RemovedRuns() []api.RemovedRun {
 		case runs.alone || r.Node == self:
 			return configured[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r) != ""
 		case !r.HostJob:
-			return configured[r.Job] || lacksSharedJobs
+			return configured[in.cfg.History.JobOf(history.Record{Run: r})] || lacksSharedJobs
 		}
 		// A host without any annotation about the job has not published it yet.
 		annotation, _, isPublished := in.cfg.History.Host(r.Node).Current(history.HostJobKind, r.Job)
@@ -169,7 +152,7 @@ func (in *Inspector) formerNamesOfOtherHosts() map[hostJob]bool {
 // addFailuresOfRemovedJobs adds the recent failures of runs that have outlived their jobs.
 func (s *snapshot) addFailuresOfRemovedJobs(list *health.List) {
 	for _, run := range s.cfg.History.FailuresOfRemovedJobs(s.now.Add(-removalListed)) {
-		_, isConfigured := s.cfg.Dispatcher.Job(run.Job)
+		_, isConfigured := s.cfg.Dispatcher.Job(s.cfg.History.JobOf(history.Record{Run: run}))
 		if isJudgedAsJob := isConfigured && !run.HostJob && run.EntryID == ""; !isJudgedAsJob {
 			list.Add(health.FailureOfRemovedJob(run))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
@@ -25,6 +26,7 @@ const (
 
 // History is the part of the history that the API reads.
 type History interface {
+	Names() core.Names
 	Annotations(kind, job string) []history.Annotation
 	Runs(job string) []history.Run // oldest first
 	RecentRuns(job string, n int) []history.Run
@@ -164,10 +166,10 @@ func (c Runs) Of(job scheduler.JobStatus) Runs {
 	return c
 }
 
-// Shown is Of for the lists of a job's runs, which include the runs of the name in renamedFrom.
+// Shown is Of for the lists of a job's runs; see Listed.
 func (c Runs) Shown(job scheduler.JobStatus) Runs {
 	c = c.Of(job)
-	c.History = WithFormerName(c.History, job.Job)
+	c.History = Listed(c.History, job)
 	return c
 }
 

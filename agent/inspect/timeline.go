@@ -207,11 +207,7 @@ func (s *snapshot) longestSuccess(job *jobspec.Job) time.Duration {
 	if s.runs.alone { // The runs may have earlier names of this host.
 		nodeFilter = ""
 	}
-	longest := s.runTimes.longest(job.Name, nodeFilter, s.now)
-	if job.RenamedFrom != "" {
-		longest = max(longest, s.runTimes.longest(job.RenamedFrom, nodeFilter, s.now))
-	}
-	return longest
+	return s.runTimes.longest(job.Name, nodeFilter, s.now)
 }
 
 // completeEntry sets the fields of the job's entry that cluster scope adds.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -44,7 +45,8 @@ func (r Sender) flush(added ...pending) {
 	cfg, earlier, all := r.Config(), len(b.waiting), slices.Concat(b.waiting, added)
 	b.waiting = nil
 	for n, p := range all {
-		switch i := slices.IndexFunc(cfg.Jobs, func(j *jobspec.Job) bool { return j.Name == p.job }); {
+		name := r.History.Names().Present(p.job, core.TimeOf(p.at))
+		switch i := slices.IndexFunc(cfg.Jobs, func(j *jobspec.Job) bool { return j.Name == name }); {
 		case i >= 0:
 			p.send(cfg.Jobs[i])
 		case time.Since(p.at) < backlogAge || cfg.Incomplete:

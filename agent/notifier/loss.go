@@ -63,10 +63,15 @@ func (l *LossReporter) OnRemoteRecords(news []history.Entry) {
 // ViewChanged reports the runs for which this node has become responsible.
 func (l *LossReporter) ViewChanged() { l.report(nil) }
 
+// jobOf returns the job of a run, which may have been renamed since.
+func (l *LossReporter) jobOf(r *history.Run) (scheduler.JobStatus, bool) {
+	return l.cfg.Job(l.cfg.Sender.History.JobOf(history.Record{Run: r}))
+}
+
 // needsReport is false for a run that is in the cluster's states, because the scheduler reports those.
 func (l *LossReporter) needsReport(r *history.Run) bool {
 	cluster := l.cfg.Sender.Config().Cluster
-	status, configured := l.cfg.Job(r.Job)
+	status, configured := l.jobOf(r)
 	if !configured || cluster == nil {
 		return false
 	}
@@ -83,7 +88,7 @@ func (l *LossReporter) report(runs []*history.Run) {
 		l.reportAfter(again)
 	}
 	for _, r := range due {
-		if status, ok := l.cfg.Job(r.Job); ok {
+		if status, ok := l.jobOf(r); ok {
 			l.cfg.Sender.Lost(status.Job, r)
 			l.cfg.Reported()
 		}

@@ -20,7 +20,7 @@ import (
 type Sender struct {
 	Reporter *report.Reporter
 	Backlog  *Backlog
-	History  *history.DB
+	History  *history.DB           // nil in a preview
 	Output   *output.Store         // may be nil
 	Config   func() *config.Config // in effect
 	Node     func() string
@@ -183,10 +183,14 @@ func (r Sender) missed(e scheduler.Event) {
 // about returns a report with the fields that depend on the job only.
 func (r Sender) about(hook report.Hook, j *jobspec.Job) *report.Report {
 	command := j.Command.Masked()
-	return &report.Report{
+	out := &report.Report{
 		Hook: hook, Job: j.Name, Line: command.Line, Argv: command.Argv, Shell: j.Shell,
 		Schedule: j.ScheduleText, Description: j.Description, Node: r.Node(), URL: r.link("job", j.Name),
 	}
+	if r.History != nil {
+		out.FirstJob = r.History.Names().First(j.Name)
+	}
+	return out
 }
 
 // aboutApproval returns the report of a round that waits for an approval.

@@ -13,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
@@ -106,7 +105,7 @@ func (n Node) search(text string, among JobPatterns, deadline time.Time) reply {
 	var all []candidate
 	for _, job := range n.Config().Jobs {
 		if among.Match(job.Name) {
-			all = append(all, lists.Map(n.runsToSearch(job, among), func(r history.Run) candidate { return candidate{job.Name, r} })...)
+			all = append(all, lists.Map(n.History.RecentRuns(job.Name, searchedRuns), func(r history.Run) candidate { return candidate{job.Name, r} })...)
 		}
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return b.run.FinishedAt.Compare(a.run.FinishedAt) })
@@ -180,13 +179,4 @@ func (s *runSearch) finds(piece output.Piece) bool {
 		s.lines++
 	}
 	return false
-}
-
-// runsToSearch returns the newest runs of a job on this node, oldest first. They may have its former name.
-func (n Node) runsToSearch(job *jobspec.Job, among JobPatterns) []history.Run {
-	runs := n.History.RecentRuns(job.Name, searchedRuns)
-	if len(runs) == searchedRuns || job.RenamedFrom == "" || !among.Match(job.RenamedFrom) {
-		return runs
-	}
-	return append(n.History.RecentRuns(job.RenamedFrom, searchedRuns-len(runs)), runs...)
 }

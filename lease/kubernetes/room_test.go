@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -54,7 +55,7 @@ func newFleet(n *node, jobs, schedules int) *fleet {
 	tasks := strings.Fields("backup export cleanup sync reindex invoice digest rotate vacuum import")
 	for len(f.chains) < jobs {
 		name := fmt.Sprintf("%s-%s-customer-%05d", teams[f.random.IntN(10)], tasks[f.random.IntN(10)], f.random.IntN(100_000))
-		job := &core.Job{Name: name, Deadline: 30_000, Retry: core.Retry{Maximum: 1, InitialDelay: 60_000, MaximumDelay: day, Jitter: 0.2}}
+		job := &core.Job{ID: core.JobID(name), Deadline: 30_000, Retry: core.Retry{Maximum: 1, InitialDelay: 60_000, MaximumDelay: day, Jitter: 0.2}}
 		f.chains[name] = &core.Chain{Key: name, Jobs: []*core.Job{job}, Timetable: timetables[f.random.IntN(schedules)], Loaded: loaded, MaxWaiting: 1}
 	}
 	return f
@@ -71,7 +72,7 @@ func (f *fleet) plan(keys []string, after core.Time) (started, refused []string)
 		c := f.chains[key]
 		now := max(loaded, c.Timetable.Next(loaded)+after)
 		s.Fence.UpTo, s.Fence.Lifted = loaded/1000*1000, loaded/1000*1000 // as in each Lease
-		decisions[key] = core.Plan(c, s, core.Input{Roles: map[string]core.Role{key: core.Owner}, Agent: core.Agent{Holder: 0x9e3779b97f4a7c15}, Now: now, LeaseToken: f.hold.Token,
+		decisions[key] = core.Plan(c, s, core.Input{Roles: map[core.JobID]core.Role{core.JobID(key): core.Owner}, Agent: core.Agent{Holder: 0x9e3779b97f4a7c15}, Now: now, LeaseToken: f.hold.Token,
 			Journal: f.journal, Delivered: f.history})
 		return decisions[key].State.Encode(key), err
 	})
@@ -94,7 +95,7 @@ func (f *fleet) plan(keys []string, after core.Time) (started, refused []string)
 
 // end ends all runs at random times within ten minutes of their firings.
 func (f *fleet) end(result core.Result) {
-	for _, run := range slices.SortedFunc(maps.Keys(f.journal), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
+	for _, run := range slices.SortedFunc(maps.Keys(f.journal), func(a, b core.Run) int { return cmp.Compare(a.Job, b.Job) }) {
 		if e := f.journal[run]; e.Result == 0 {
 			e.Result, e.EndedAt = result, run.Firing+core.Time(f.random.IntN(600_000))
 		}

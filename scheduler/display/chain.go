@@ -107,6 +107,9 @@ type FullLimit struct {
 	Users      []string // the job of each run that has a slot
 }
 
+func (c *Chain) id(job string) core.JobID  { return c.Records.Recent.Names().ID(job) }
+func (c *Chain) name(id core.JobID) string { return c.Records.Recent.Names().Name(id) }
+
 // job returns a job of the chain. One that has left it has only its name.
 func (c *Chain) job(name string) *Job {
 	if c.byName == nil {

@@ -18,7 +18,7 @@ func (c *Chain) hasRun(j *Job, at time.Time) bool {
 func (c *Chain) wasMissed(job string, at time.Time) bool { return c.Records.Miss(job, at) != nil }
 
 // closedByMove returns the rounds in which a step was waiting when it moved to another chain. After its first job was
-// renamed, no other record of the chain shows these rounds.
+// replaced, no other record of the chain shows these rounds.
 func (c *Chain) closedByMove(job *Definition) (closed []time.Time) {
 	if !job.isStep() {
 		return nil

@@ -41,11 +41,9 @@ func (c *Chain) knownRounds(all []time.Time) []time.Time {
 	}
 	for _, j := range c.Jobs {
 		all = append(all, c.closedByMove(&j.Definition)...)
-		for _, name := range c.Records.Names(j.Name) {
-			ended := c.Records.Recent.ClusterRuns(name, history.DefaultLimits().RunsPerJob)
-			for _, run := range append(ended, c.Records.Recent.Running(name)...) {
-				all = append(all, run.Firing)
-			}
+		ended := c.Records.Recent.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
+		for _, run := range append(ended, c.Records.Recent.Running(j.Name)...) {
+			all = append(all, run.Firing)
 		}
 	}
 	all = slices.DeleteFunc(all, time.Time.IsZero)

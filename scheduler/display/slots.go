@@ -52,8 +52,8 @@ func (c *Chain) nodeSlotWait(j *Job) string {
 // hasReadyWork reports whether some work of a job is due, and the jobs before it have ended.
 func (c *Chain) hasReadyWork(j *Job) bool {
 	return slices.ContainsFunc(c.State.Rounds, func(r core.Round) bool {
-		hasYetToEnd := func(name string) bool { return r.Of(name) != nil && r.Of(name).Phase != core.Settled }
-		w := r.Of(j.Name)
+		hasYetToEnd := func(name string) bool { return r.Of(c.id(name)) != nil && r.Of(c.id(name)).Phase != core.Settled }
+		w := r.Of(c.id(j.Name))
 		isDue := w != nil && w.Phase == core.Waiting && !w.NotBefore.UTC().After(c.Node.Now)
 		return isDue && j.Pause == "" && !slices.ContainsFunc(j.After, hasYetToEnd)
 	})
@@ -65,7 +65,7 @@ func (c *Chain) isQueuedForSlot(j *Job) bool {
 		return !slices.ContainsFunc(c.Node.Tickets, isItsSlot)
 	}
 	return slices.ContainsFunc(c.Node.Tickets, func(t core.Ticket) bool {
-		return t.Job == j.Name && !t.Held && core.LaneOf(t.Chain) == core.Shared
+		return t.Job == c.id(j.Name) && !t.Held && core.LaneOf(t.Chain) == core.Shared
 	})
 }
 
@@ -82,7 +82,7 @@ func (c *Chain) slotsOf(limit string) (held []core.Ticket) {
 func (c *Chain) describeSlots(slots []core.Ticket) string {
 	var users []string
 	for _, t := range slots {
-		user := t.Job + " on " + c.nodeOf(t)
+		user := c.name(t.Job) + " on " + c.nodeOf(t)
 		if !c.Node.Peers[t.Holder].Heard {
 			user += " (unreachable)"
 		}

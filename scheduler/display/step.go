@@ -64,7 +64,7 @@ type inquiry struct {
 
 // Step returns what has become of a job in a round. The caller must not change it.
 func (c *Chain) Step(job string, at time.Time) *Step {
-	key := core.Mark{Job: job, At: core.TimeOf(at)}
+	key := core.Mark{Job: c.id(job), At: core.TimeOf(at)}
 	if step := c.steps[key]; step != nil {
 		return step
 	}
@@ -90,7 +90,7 @@ func (q *inquiry) readState() {
 	firing := core.TimeOf(q.at)
 	round := q.chain.State.Rounds.At(firing)
 	q.roundIsOpen = round != nil
-	q.work = round.Of(q.job.Name)
+	q.work = round.Of(q.chain.id(q.job.Name))
 	if q.work != nil {
 		q.result = q.work.Result
 		q.RepeatedAt = q.work.RequestedAt.UTC()

@@ -37,7 +37,7 @@ func (c *Chain) Owed(job string) *Owed {
 	var owed Owed
 	var next *core.Work
 	for _, round := range c.State.Rounds {
-		if w := round.Of(job); w != nil && w.IsWaitingFirstAttempt() && round.Firing != 0 {
+		if w := round.Of(c.id(job)); w != nil && w.IsWaitingFirstAttempt() && round.Firing != 0 {
 			next = cmp.Or(next, w)
 			owed.add(core.Span{First: round.Firing, Last: round.Firing}, 1)
 		}
@@ -79,7 +79,7 @@ func (c *Chain) firingsWithoutRound(j *Job) core.Spans {
 func (c *Chain) obstacleOfBacklog() string {
 	for _, round := range c.State.Rounds {
 		for _, j := range c.firstJobs() {
-			w := round.Of(j.Name)
+			w := round.Of(c.id(j.Name))
 			if w == nil || w.Request != 0 || w.Phase == core.Settled {
 				continue
 			}
@@ -102,7 +102,7 @@ type Retry struct {
 // Retry returns the oldest pending retry of a job, or nil.
 func (c *Chain) Retry(job string) *Retry {
 	for _, round := range c.State.Rounds {
-		w := round.Of(job)
+		w := round.Of(c.id(job))
 		if w == nil || !w.IsWaitingRetry() || c.ranInFallback(round.Firing, w) {
 			continue
 		}
@@ -124,14 +124,14 @@ func (c *Chain) ranInFallback(firing core.Time, w *core.Work) bool {
 	if firing == 0 {
 		return false
 	}
-	last := c.Records.Recent.Attempt(w.Job, firing.UTC(), c.Node.Name)
+	last := c.Records.Recent.Attempt(c.name(w.Job), firing.UTC(), c.Node.Name)
 	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().RequestedAt == w.RequestedAt
 }
 
 // CountWaiting returns how many retries of a job wait, and in how many rounds with several jobs it has not started.
 func (c *Chain) CountWaiting(job string) (retries, rounds int) {
 	for _, round := range c.State.Rounds {
-		switch w := round.Of(job); {
+		switch w := round.Of(c.id(job)); {
 		case w == nil:
 		case w.IsWaitingRetry():
 			retries++
@@ -144,7 +144,7 @@ func (c *Chain) CountWaiting(job string) (retries, rounds int) {
 
 // waitsFor says why a step has not started, and sets AwaitsApproval.
 func (q *inquiry) waitsFor() string {
-	switch oldest := q.chain.State.Rounds.OldestWaiting(q.job.Name); {
+	switch oldest := q.chain.State.Rounds.OldestWaiting(q.chain.id(q.job.Name)); {
 	case q.awaited != nil:
 		return q.awaited.job.Name + " has not ended"
 	case q.job.Approval:
@@ -187,7 +187,7 @@ func (c *Chain) isLeftToOtherNodes(j *Job, w *core.Work) bool {
 
 func (c *Chain) obstacleInOtherRound(j *Job, w *core.Work) string {
 	for _, round := range c.State.Rounds {
-		other := round.Of(j.Name)
+		other := round.Of(c.id(j.Name))
 		if other == nil || other == w {
 			continue
 		}
@@ -225,7 +225,7 @@ func (c *Chain) obstacleInCluster(j *Job) string {
 func (c *Chain) Stranded(job string) (nodes []string) {
 	var holders []core.Holder
 	for _, round := range c.State.Rounds {
-		if w := round.Of(job); w != nil && w.Phase == core.Granted && (len(round.Work) > 1 || c.job(job).Excludes) {
+		if w := round.Of(c.id(job)); w != nil && w.Phase == core.Granted && (len(round.Work) > 1 || c.job(job).Excludes) {
 			holders = append(holders, w.Holder)
 		}
 	}

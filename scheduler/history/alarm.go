@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // ClusterJob is the Alarm.Job of the checks of the cluster. No job can have this name.
@@ -117,7 +119,8 @@ type storedAlarm struct {
 // endedPerNode is how many ended problems of each node trim keeps at most.
 const endedPerNode = 100
 
-// Alarms holds the newest state of each check.
+// Alarms holds the newest state of each check. The stored and shared records have the ID of the job, and the methods of
+// Alarms use its present name.
 type Alarms struct {
 	*changes
 	limit   int                     // the size of byKey at which new checks from other nodes are ignored
@@ -135,6 +138,7 @@ func (s *Alarms) Version() uint64 {
 // Set replaces the state of a check on all nodes. Revision and At are filled in.
 func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
+		a.Job = string(s.Names().ID(a.Job))
 		a.Revision = 1
 		a.At = s.now()
 		if known := s.byKey[a.key()]; known != nil {
@@ -235,12 +239,13 @@ func (s *Alarms) trim() {
 
 // Get returns the state of a check. If the check has no record, only Job, Check and Node are set.
 func (s *Alarms) Get(job, check, node string) Alarm {
-	a := Alarm{Job: job, Check: check, Node: node}
+	a := Alarm{Job: string(s.Names().ID(job)), Check: check, Node: node}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if known := s.byKey[a.key()]; known != nil {
-		return known.Alarm
+		a = known.Alarm
 	}
+	a.Job = job
 	return a
 }
 
@@ -253,9 +258,15 @@ func (s *Alarms) Of(job string) []Alarm {
 func (s *Alarms) Select(match func(*Alarm) bool) (all []Alarm) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	names := s.Names()
 	for _, k := range s.byKey {
-		if match(&k.Alarm) {
-			all = append(all, k.Alarm)
+		a := &k.Alarm
+		if name := names.Name(core.JobID(a.Job)); name != a.Job {
+			a = new(*a)
+			a.Job = name
+		}
+		if match(a) {
+			all = append(all, *a)
 		}
 	}
 	slices.SortFunc(all, func(a, b Alarm) int { return strings.Compare(a.key(), b.key()) })

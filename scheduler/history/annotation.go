@@ -43,6 +43,8 @@ func newAnnotations(c *changes) annotations {
 	n.indexes[withoutJob] = newJobIndex(1000, 5000, evicted)
 	n.indexes[withJob] = newJobIndex(AnnotationsPerJob, 20_000, evicted)
 	n.indexes[jobValues] = newJobIndex(2*MaxHostJobs, 2*MaxHostJobs, evicted)
+	n.indexes[withJob].present = c.presentAnnotationList
+	n.indexes[withJob].timeOf = func(a *Annotation) time.Time { return a.At }
 	for _, index := range n.indexes {
 		index.compare = byValue(compareAnnotations)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
@@ -30,9 +31,10 @@ func InEffect(err error) bool { return err == nil || errors.As(err, new(*NotStor
 // parts share one lock, so that each transaction writes a consistent state of all parts.
 type changes struct {
 	now       func() time.Time
-	replicaID string  // identifies this replica to the other nodes
-	self      string  // FileConfig.Node
-	writer    *writer // nil without a file
+	replicaID string                   // identifies this replica to the other nodes
+	self      string                   // FileConfig.Node
+	writer    *writer                  // nil without a file
+	names     atomic.Pointer[jobNames] // nil until there are names; changed only while mu is held
 
 	mu       sync.RWMutex // guards what follows, and the parts
 	closed   bool

@@ -1,8 +1,8 @@
 // Package history stores runs, and missed firings with their reasons. Start with [DB], and with the record
 // types [Run] and [Missed].
 //
-// Records are keyed by job name, so a job that is removed and added again keeps its history. Retention
-// is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust
+// Records are keyed by job name, so a job that is removed and added again keeps its history. For renames, see names.go.
+// Retention is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust
 // memory. At the total limit, the job with the most records loses its oldest.
 //
 // A [DB] answers queries from memory. A DB that was opened with [OpenFile] also writes its changes to a write-ahead

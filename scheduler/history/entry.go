@@ -61,7 +61,7 @@ func (s *Pauses) setEntries(entries entryIndex, machine nameIndex, vanished []Cr
 func (s *Pauses) moveOwnPauses() {
 	moved := map[string]Pause{}
 	for name, old := range s.own {
-		if p := s.entries.resolve(old); p != old {
+		if p := s.underPresentName(s.entries.resolve(old)); p != old {
 			if other, taken := moved[p.Job]; !taken || p.endsAfter(other) {
 				moved[p.Job] = p
 			}

@@ -147,12 +147,9 @@ func (x nameIndex) isForOtherEntry(p *ClusterPause) bool {
 func (h *DB) LineageOf(job string) Lineage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	if former, isRenamed := h.Pauses.renames.byName[job]; isRenamed {
-		return Lineage{FormerNames: []string{former.From}, FirstName: former.From}
-	}
 	e := h.Pauses.machine.byName[job]
 	if e == nil {
-		return Lineage{}
+		return lineageOfRenamed(h.Names(), job)
 	}
 	return Lineage{FormerNames: e.FormerIDs, FirstName: e.FirstID, SharedNames: e.SharedNames}
 }
@@ -171,10 +168,13 @@ func (s *Pauses) presentName(job, entryID string, at time.Time) string {
 	if entryID != "" {
 		e = s.entries.byID[entryID]
 	}
-	if e == nil {
-		return s.renames.newName(job)
+	if e != nil {
+		return e.Name
 	}
-	return e.Name
+	if present := s.presentList(job, at); present != job {
+		return present
+	}
+	return ""
 }
 
 // movePausesOfMachine replaces the machine's entries. Each renamed entry gets the pause of its predecessor, as a pause of

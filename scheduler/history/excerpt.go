@@ -46,7 +46,7 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 	for job, position := range from {
 		polls := pollList(job)
 		runs := arrivedFrom(position,
-			own.started.byJob[job], others.started.byJob[job], own.runs.of(job), others.runs.of(job), own.runs.of(polls), others.runs.of(polls))
+			own.started.of(job), others.started.of(job), own.runs.of(job), others.runs.of(job), own.runs.of(polls), others.runs.of(polls))
 		for _, k := range runs {
 			if !k.value.HostJob {
 				add(job, k.replicaID, Entry{Number: k.number, Run: &k.value})

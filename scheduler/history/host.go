@@ -113,7 +113,7 @@ func (h Host) endedRuns(job string, n int) []*record[Run] {
 func (h Host) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.records.own.started.byJob[job], h.records.others.started.byJob[job])
+	all := slices.Concat(h.records.own.started.of(job), h.records.others.started.of(job))
 	return byStart(slices.DeleteFunc(all, h.elsewhere))
 }
 

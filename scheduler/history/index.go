@@ -46,6 +46,11 @@ type jobIndex[T any] struct {
 	jobs, hostJobs budget
 	isHostList     func(list string) bool
 
+	// present returns the list that has the records which were written to a list at some time, after renames. timeOf
+	// returns that time for a record. Both are nil if the index ignores renames.
+	present func(list string, at time.Time) string
+	timeOf  func(*T) time.Time
+
 	changes uint64
 	byJob   map[string]*jobRecords[T]
 	// byReplica counts the records of each other replica in each list.
@@ -99,8 +104,10 @@ func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T
 }
 
 // add inserts a record and evicts those that exceed a limit.
-func (s *jobIndex[T]) add(job string, item *record[T]) {
-	r := s.insert(job, item)
+func (s *jobIndex[T]) add(job string, item *record[T]) { s.trim(s.insert(job, item)) }
+
+// trim evicts the records that exceed a limit after a record was added to a list.
+func (s *jobIndex[T]) trim(r *jobRecords[T]) {
 	for b := r.budget; len(r.items) > s.perJob || b.count > b.limit(); {
 		r = s.fullest(b)
 		r.trimmed = true
@@ -125,6 +132,7 @@ func (s *jobIndex[T]) destination(r *jobRecords[T], i int) string {
 
 // insert adds a record to its list, regardless of the limits.
 func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
+	job = s.listFor(job, item)
 	r := s.byJob[job]
 	if r == nil {
 		r = &jobRecords[T]{job: job, budget: &s.jobs}
@@ -140,6 +148,45 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	}
 	s.tally(r, item, 1)
 	return r
+}
+
+// listFor returns the list into which a record goes that is added to the given list.
+func (s *jobIndex[T]) listFor(list string, item *record[T]) string {
+	if s.present == nil {
+		return list
+	}
+	return s.present(list, s.timeOf(&item.value))
+}
+
+// find returns the records of a job under any of its names, or nil.
+func (s *jobIndex[T]) find(job string) *jobRecords[T] {
+	if s.present != nil {
+		job = s.present(job, time.Time{})
+	}
+	return s.byJob[job]
+}
+
+// refile moves the records of renamed jobs to their present lists, in the given order.
+func (s *jobIndex[T]) refile(compare func(a, b *record[T]) int) {
+	for _, list := range slices.Sorted(maps.Keys(s.byJob)) {
+		r := s.byJob[list]
+		if r == nil {
+			continue
+		}
+		var moved []*record[T]
+		for i, k := range slices.Backward(r.items) {
+			if s.listFor(list, k) != list {
+				moved = append(moved, k)
+				s.detach(r, i)
+			}
+		}
+		for _, k := range slices.Backward(moved) {
+			to := s.insert(list, k)
+			to.trimmed = to.trimmed || r.trimmed
+			slices.SortStableFunc(to.items, compare)
+			s.trim(to)
+		}
+	}
 }
 
 // tally updates the counts after a record was added to a list or removed from it.
@@ -229,7 +276,7 @@ func (s *jobIndex[T]) detach(r *jobRecords[T], i int) {
 func (s *jobIndex[T]) remove(job string, match func(*record[T]) bool) {
 	for i, k := range slices.Backward(s.of(job)) {
 		if match(k) {
-			s.evict(s.byJob[job], i)
+			s.evict(s.find(job), i)
 		}
 	}
 }
@@ -258,7 +305,7 @@ func (s *jobIndex[T]) expireOlder(old func(*T) bool) {
 
 // version returns a number that differs after each change to the records of a job.
 func (s *jobIndex[T]) version(job string) uint64 {
-	if r := s.byJob[job]; r != nil {
+	if r := s.find(job); r != nil {
 		return r.version
 	}
 	return 0
@@ -266,7 +313,7 @@ func (s *jobIndex[T]) version(job string) uint64 {
 
 // of returns the records of a job, oldest first; the slice is not a copy.
 func (s *jobIndex[T]) of(job string) []*record[T] {
-	if r := s.byJob[job]; r != nil {
+	if r := s.find(job); r != nil {
 		return r.items
 	}
 	return nil
@@ -345,12 +392,39 @@ type startedRuns struct {
 	byID   map[string]*record[Run]
 	byJob  map[string][]*record[Run]          // the same runs, for a quick lookup when a job is due
 	byNode map[string]map[string]*record[Run] // the same runs, by node and ID
+	// present is as in jobIndex.
+	present func(list string, at time.Time) string
+}
+
+// listOf returns the key of a run in byJob.
+func (s *startedRuns) listOf(k *record[Run]) string {
+	if ofOtherHost(k) {
+		return k.value.Job
+	}
+	return s.present(k.value.Job, k.value.StartedAt)
+}
+
+// of returns the runs of a job under any of its names.
+func (s *startedRuns) of(job string) []*record[Run] {
+	present := s.present(job, time.Time{})
+	if present == job {
+		return s.byJob[job]
+	}
+	return slices.Concat(s.byJob[present], s.byJob[job]) // Other hosts may have their own jobs with the former name.
+}
+
+func (s *startedRuns) refile() {
+	clear(s.byJob)
+	for _, id := range slices.Sorted(maps.Keys(s.byID)) {
+		k := s.byID[id]
+		s.byJob[s.listOf(k)] = append(s.byJob[s.listOf(k)], k)
+	}
 }
 
 func (s *startedRuns) add(k *record[Run]) {
 	s.end(k.value.ID)
 	s.byID[k.value.ID] = k
-	s.byJob[k.value.Job] = append(s.byJob[k.value.Job], k)
+	s.byJob[s.listOf(k)] = append(s.byJob[s.listOf(k)], k)
 	if s.byNode[k.value.Node] == nil {
 		s.byNode[k.value.Node] = make(map[string]*record[Run])
 	}
@@ -364,7 +438,7 @@ func (s *startedRuns) end(id string) *record[Run] {
 		return nil
 	}
 	delete(s.byID, id)
-	job := k.value.Job
+	job := s.listOf(k)
 	s.byJob[job] = slices.DeleteFunc(s.byJob[job], func(other *record[Run]) bool { return other == k })
 	if len(s.byJob[job]) == 0 {
 		delete(s.byJob, job)

@@ -82,6 +82,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 		return err
 	}
 	h.Planned().load()
+	h.loadNames()
 	meta := bucket(tx, bucketMeta)
 	w := h.writer
 	committed := decodeNumber(meta.Get(keyNumber))

@@ -18,6 +18,7 @@ var migrations = []func(tx *bolt.Tx, now time.Time) error{
 	migrateRecords,
 	migrateJournal,
 	migrateClusterAlarms,
+	migrateRenames,
 }
 
 // keyMigrated in bucketMeta holds the number of the last migration, followed by the value of keyAlive. The two times

@@ -97,7 +97,6 @@ type Pauses struct {
 	entries  entryIndex              // see SetEntries
 	machine  nameIndex               // the entries of the machine's crontabs
 	lastEdit CrontabEdit
-	renames  renames
 	planned  []PlannedPeriod // see Planned; never changed in place
 }
 
@@ -149,7 +148,7 @@ func (s *Pauses) concernsJobs(p Pause) bool {
 		return slices.ContainsFunc(s.jobs, func(job string) bool { return Match(p.Job, job) })
 	}
 	_, found := slices.BinarySearch(s.jobs, p.Job)
-	return found || s.renames.newName(p.Job) != ""
+	return found
 }
 
 // Set pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause
@@ -167,11 +166,7 @@ func (s *Pauses) Set(pause Pause) error {
 // Clear ends the pause of a job, reports whether there was one, and waits for the disk. After a write
 // error the pause has ended, but may return after a restart.
 func (s *Pauses) Clear(job string, now time.Time) (found bool, err error) {
-	err = s.change(func() {
-		for _, name := range s.namesOf(job) {
-			found = s.end(name, now) || found
-		}
-	})
+	err = s.change(func() { found = s.end(job, now) })
 	if found {
 		err = s.flush(context.Background())
 	}
@@ -200,32 +195,7 @@ func (s *Pauses) end(job string, at time.Time) bool {
 func (s *Pauses) Ended(job string) []Span {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if former, isRenamed := s.renames.byName[job]; isRenamed {
-		return slices.Concat(s.ended[former.From], s.ended[job])
-	}
 	return s.ended[job]
-}
-
-// namesOf returns the name of a job, followed by its former name if it has one; mu is held.
-func (s *Pauses) namesOf(job string) []string {
-	if former, isRenamed := s.renames.byName[job]; isRenamed {
-		return []string{job, former.From}
-	}
-	return []string{job}
-}
-
-// ownPause returns this node's pause of a job, which may have expired; mu is held.
-func (s *Pauses) ownPause(job string) (Pause, bool) {
-	p, ok := s.own[job]
-	former, isRenamed := s.renames.byName[job]
-	if !isRenamed || p.Active(s.now()) {
-		return p, ok
-	}
-	if old := s.own[former.From]; old.Active(s.now()) && !s.cluster[job].resumedAfter(old.Since) {
-		old.Job = job
-		return old, true
-	}
-	return p, ok
 }
 
 // of implements DB.Pause.
@@ -237,7 +207,7 @@ func (s *Pauses) of(job string) (Pause, bool) {
 
 // current is of while mu is held.
 func (s *Pauses) current(job string) (Pause, bool) {
-	p, ok := s.ownPause(job)
+	p, ok := s.own[job]
 	if len(s.cluster)+len(s.planned) == 0 || ok && p.Active(s.now()) {
 		return p, ok
 	}
@@ -259,36 +229,26 @@ func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 
 // allEverywhere returns the cluster-wide pauses of a job. Only the first one may have expired; mu is held.
 func (s *Pauses) allEverywhere(job string) (all []Pause) {
-	if p, decided := s.cluster[job]; decided && !p.Over && !s.machine.isForOtherEntry(&p) {
-		all = append(all, p.Pause)
+	own, decided := s.cluster[job]
+	if decided && !own.Over && !s.isForOtherJob(&own) {
+		all = append(all, own.Pause)
 	}
 	for _, p := range s.indirectPauses(job) {
-		if !p.Over && p.Active(s.now()) && !s.wasResumedAfter(job, p.Since) {
+		if !p.Over && p.Active(s.now()) && !own.resumedAfter(p.Since) {
 			all = append(all, p.Pause)
 		}
 	}
 	return all
 }
 
-// indirectPauses returns the cluster-wide pauses that cover a job without being stored under its name: patterns, planned
-// pauses and the pause of its former name. A resume of the job exempts it from those that began earlier; mu is held.
+// indirectPauses returns the cluster-wide pauses that cover a job without being stored under its name: patterns and planned
+// pauses. A resume of the job exempts it from those that began earlier; mu is held.
 func (s *Pauses) indirectPauses(job string) []ClusterPause {
 	found := s.begunPauses(job)
 	for _, p := range s.patterns {
-		if s.renames.matches(p.Job, job, p.Since) {
-			found = append(found, p)
-		}
-	}
-	if former, isRenamed := s.renames.byName[job]; isRenamed {
-		if p, decided := s.cluster[former.From]; decided {
-			p.Job = job
+		if patternCovers(s.Names(), p.Job, job, p.Since) {
 			found = append(found, p)
 		}
 	}
 	return found
-}
-
-// wasResumedAfter reports whether a job was resumed on all nodes after an instant, under any of its names; mu is held.
-func (s *Pauses) wasResumedAfter(job string, at time.Time) bool {
-	return slices.ContainsFunc(s.namesOf(job), func(name string) bool { return s.cluster[name].resumedAfter(at) })
 }

@@ -83,13 +83,11 @@ func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 func (s *Pauses) Periods(job string) (periods []Span) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if p, ok := s.cluster[job]; ok && !s.machine.isForOtherEntry(&p) {
-		periods = p.appendPeriods(periods, nil)
-	}
 	var own []decision
-	for _, name := range s.namesOf(job) {
-		if p, ok := s.cluster[name]; ok {
-			own = append(own, p.decisions()...)
+	if p, ok := s.cluster[job]; ok {
+		own = p.decisions()
+		if !s.isForOtherJob(&p) {
+			periods = p.appendPeriods(periods, nil)
 		}
 	}
 	for _, p := range s.indirectPauses(job) {
@@ -170,6 +168,11 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 }
 
 func (s *Pauses) apply(p ClusterPause) {
+	s.store(p)
+	s.passToPresentName(p)
+}
+
+func (s *Pauses) store(p ClusterPause) {
 	s.index(p)
 	s.touch(AllNodes, AllJobs)
 	s.writer.put(clusterKey(kindPause, p.key()), &p)

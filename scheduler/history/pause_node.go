@@ -26,7 +26,7 @@ func (h *DB) NodePauses(job, self string) map[string]Pause {
 	annotations := h.pauseAnnotations(job)
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	own, paused := h.Pauses.ownPause(job)
+	own, paused := h.Pauses.own[job]
 	if !paused && len(annotations) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 		h.mu.RLock()
 		defer h.mu.RUnlock()
 		periods = slices.Clone(h.Pauses.ended[job])
-		if own, paused := h.Pauses.ownPause(job); paused {
+		if own, paused := h.Pauses.own[job]; paused {
 			periods = append(periods, own.Period())
 		}
 		return periods

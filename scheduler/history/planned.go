@@ -211,7 +211,7 @@ func (s *Pauses) presentMatch(p *PlannedPeriod) string {
 	// A silence also covers other hosts, whose crontabs have their own names.
 	followsEntry := p.EntryID != "" || p.Kind == PlannedPause && !p.Pattern
 	if !followsEntry {
-		return cmp.Or(s.renames.newName(p.Match), p.Match)
+		return s.presentList(p.Match, p.At)
 	}
 	return cmp.Or(s.presentName(p.Match, p.EntryID, p.At), p.EntryID, p.Match)
 }
@@ -225,7 +225,7 @@ func (s *Pauses) begunPauses(job string) (begun []ClusterPause) {
 			continue
 		}
 		match := s.presentMatch(p)
-		if match == job && !p.Pattern || p.Pattern && s.renames.matches(p.Match, job, p.At) {
+		if match == job && !p.Pattern || p.Pattern && patternCovers(s.Names(), p.Match, job, p.At) {
 			pause := Pause{Job: match, Pattern: p.Pattern, Since: p.From, Until: p.Until, Note: p.Note, By: p.By, Everywhere: true}
 			begun = append(begun, ClusterPause{Pause: pause})
 		}

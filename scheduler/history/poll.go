@@ -22,7 +22,9 @@ func (r *Run) ShownOutcome() Outcome {
 }
 
 // pollList names the list of a job's polls.
-func pollList(job string) string { return job + "\x01" }
+func pollList(job string) string { return job + pollSuffix }
+
+const pollSuffix = "\x01"
 
 // runLists returns all lists that can have ended runs of a job, for one host's own job or with "" for none.
 func runLists(job, host string) [4]string {

@@ -56,7 +56,7 @@ func (h *DB) RunsSince(job string) (since time.Time) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for _, r := range h.records.both() {
-		if runs := r.runs.byJob[job]; runs != nil && r.runs.full(runs) {
+		if runs := r.runs.find(job); runs != nil && r.runs.full(runs) {
 			since = timing.Later(since, runs.items[r.runs.oldestDispensable(runs)].value.FinishedAt)
 		}
 	}
@@ -129,7 +129,7 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 func (h *DB) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.records.own.started.byJob[job], h.records.others.started.byJob[job])
+	all := slices.Concat(h.records.own.started.of(job), h.records.others.started.of(job))
 	return byStart(slices.DeleteFunc(all, ofOtherHost))
 }
 

@@ -54,6 +54,17 @@ func (r Record) Node() string {
 	return r.Annotation.Node
 }
 
+// IsOfHostJob reports whether the record belongs to the own job of a host.
+func (r Record) IsOfHostJob() bool {
+	switch {
+	case r.Run != nil:
+		return r.Run.HostJob
+	case r.Missed != nil:
+		return r.Missed.HostJob
+	}
+	return r.Annotation.HostJob
+}
+
 // Status returns Run.ShownOutcome, StatusMissed, or "" for an annotation.
 func (r Record) Status() string {
 	switch {

@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"iter"
 	"slices"
+	"time"
 )
 
 // recordSet holds the runs and missed firings of all nodes, and keeps the best record of each event. Callers of its
@@ -32,7 +33,10 @@ func newRecordSet(c *changes, n annotations, limits Limits) *recordSet {
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
 		r.started = startedRuns{
 			byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run]), byNode: make(map[string]map[string]*record[Run]),
+			present: c.presentList,
 		}
+		r.runs.present, r.runs.timeOf = c.presentList, (*Run).began
+		r.missed.present, r.missed.timeOf = c.presentList, func(m *Missed) time.Time { return m.Firing }
 	}
 	b.others.runs.compare = compareEnds
 	b.others.runs.isHostList, b.others.missed.isHostList = isHostList, isHostList
@@ -164,8 +168,8 @@ func (b *recordSet) outdated(k *record[Run]) bool {
 // dropOthers removes the other records of a run, except for the record of its start on this node.
 func (b *recordSet) dropOthers(run *Run) {
 	same := func(other *record[Run]) bool { return run.Same(&other.value) }
-	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
-		b.endRemote(b.others.started.byJob[run.Job][i].value.ID)
+	if i := slices.IndexFunc(b.others.started.of(run.Job), same); i >= 0 {
+		b.endRemote(b.others.started.of(run.Job)[i].value.ID)
 	}
 	for _, list := range runLists(run.Job, run.Node) {
 		b.others.runs.remove(list, same)
@@ -235,7 +239,7 @@ func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 		lists := [][]*record[Run]{
 			b.own.runs.of(job), b.others.runs.of(job), b.others.runs.of(hostList(job, host)),
 			b.own.runs.of(pollList(job)), b.others.runs.of(pollList(job)), b.others.runs.of(hostList(pollList(job), host)),
-			b.own.started.byJob[job], b.others.started.byJob[job],
+			b.own.started.of(job), b.others.started.of(job),
 		}
 		for _, runs := range lists {
 			for _, k := range runs {

@@ -96,6 +96,7 @@ func (h *DB) missingJobs(jobs JobNames, known map[string]time.Time, now time.Tim
 	}
 	missing := make(map[string]time.Time)
 	add := func(job, entryID string, isOwn bool, at time.Time) {
+		job = h.presentList(job, at)
 		since, isKnown := known[job]
 		switch {
 		case isPresent[job]:
@@ -126,7 +127,10 @@ func (h *DB) missingJobs(jobs JobNames, known map[string]time.Time, now time.Tim
 // forgetJobs deletes the records of the jobs that have been missing since before the given time, except for other hosts'
 // own jobs with the same names; mu is held.
 func (h *DB) forgetJobs(missing map[string]time.Time, before time.Time) {
-	isObsolete := func(job string, at time.Time) bool { return missing[job].Before(before) && at.Before(missing[job]) }
+	isObsolete := func(job string, at time.Time) bool {
+		since := missing[h.presentList(job, at)]
+		return since.Before(before) && at.Before(since)
+	}
 	if !slices.ContainsFunc(slices.Collect(maps.Values(missing)), before.After) {
 		return
 	}

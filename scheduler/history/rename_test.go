@@ -6,13 +6,18 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/core"
 )
 
-func (m *machine) renameWarm() {
+// name resolves the names for a configuration with the given jobs.
+func (m *machine) name(jobs ...core.NamedJob) {
 	m.clock = m.clock.Add(time.Second)
-	m.SetRenames(map[string]string{"web-warm": "warm"})
+	m.SetNames(m.Names().Resolve(jobs, nil, func(string) bool { return false }, core.TimeOf(m.clock)), "")
 	m.clock = m.clock.Add(time.Second)
 }
+
+func (m *machine) renameWarm() { m.name(core.NamedJob{Name: "web-warm", RenamedFrom: "warm"}) }
 
 func (m *machine) pauseEverywhere(t *testing.T, p Pause) {
 	t.Helper()
@@ -34,7 +39,13 @@ func TestPauseOfAFormerName(t *testing.T) {
 			m.renameWarm()
 			assert.True(t, m.isPaused("web-warm"), "the job should be paused under its new name")
 
-			m.SetRenames(nil)
+			m.name(core.NamedJob{Name: "web-warm"})
+			assert.True(t, m.isPaused("web-warm"), "the job should be paused after the key was removed")
+
+			m.name(core.NamedJob{Name: "cache", RenamedFrom: "web-warm"})
+			assert.True(t, m.isPaused("cache"), "the job should be paused after a second rename")
+
+			m.name(core.NamedJob{Name: "warm"})
 			assert.True(t, m.isPaused("warm"), "the job should be paused after a rollback")
 
 			m.renameWarm()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"time"
 
@@ -71,13 +70,12 @@ const (
 type Silences struct {
 	kv      *LocalKV
 	entries func() entryIndex
-	renames func() renames
 	planned Planned
 }
 
 // Silences returns the part of the DB that stores silences.
 func (h *DB) Silences() Silences {
-	return Silences{kv: h.LocalKV, entries: h.Pauses.configuredEntries, renames: h.Pauses.currentRenames, planned: h.Planned()}
+	return Silences{kv: h.LocalKV, entries: h.Pauses.configuredEntries, planned: h.Planned()}
 }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
@@ -100,11 +98,14 @@ func (s Silences) InEffect() []Silence {
 			givenAt = append(givenAt, p.At)
 		}
 	}
-	renames := s.renames()
-	for _, job := range slices.Sorted(maps.Keys(renames.byName)) {
+	if len(silences) == 0 {
+		return nil
+	}
+	names := s.kv.Names()
+	for _, naming := range names.All() {
 		for i, at := range givenAt {
-			if silence := silences[i]; !Match(silence.Match, job) && renames.matches(silence.Match, job, at) {
-				silence.Match = job
+			if silence := silences[i]; !Match(silence.Match, naming.Name) && patternCovers(names, silence.Match, naming.Name, at) {
+				silence.Match = naming.Name
 				silences = append(silences, silence)
 			}
 		}
@@ -121,7 +122,7 @@ func (s Silences) Active() []Silence {
 		if entry != nil {
 			silence.Match = entry.Name
 		}
-		silence.Match = cmp.Or(s.renames().newName(silence.Match), silence.Match)
+		silence.Match = s.kv.presentList(silence.Match, silence.Since)
 		isConfigured := silence.EntryID == "" || entry != nil
 		if isConfigured && silence.Active(now) {
 			active = append(active, silence)
@@ -148,12 +149,11 @@ func (s Silences) entryIDOf(decision Silence) string {
 // storedMatch returns the Match for a new decision. The decision must replace a silence that is in effect under the job's
 // former name.
 func (s Silences) storedMatch(decision Silence) string {
-	former := s.renames().byName[decision.Match].From
-	isOfFormerName := func(known Silence) bool {
-		return known.Match == former && known.Node == decision.Node && known.Active(s.kv.now())
-	}
-	if former != "" && slices.ContainsFunc(s.All(), isOfFormerName) {
-		return former
+	for _, known := range s.All() {
+		isOfJob := s.kv.presentList(known.Match, known.Since) == decision.Match
+		if isOfJob && known.Node == decision.Node && known.Active(s.kv.now()) {
+			return known.Match
+		}
 	}
 	return decision.Match
 }

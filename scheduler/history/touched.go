@@ -1,5 +1,7 @@
 package history
 
+import "time"
+
 // In a key of the result of TakeChangedJobs, AllNodes and AllJobs mark a change that can concern any node or any job.
 const (
 	AllNodes = ""
@@ -31,6 +33,7 @@ func (c *changes) touch(node, job string) {
 		c.touched = nil
 	} else if c.touched != nil {
 		c.touched[HostJob{node, job}] = true
+		c.touched[HostJob{node, c.presentList(job, time.Time{})}] = true
 	}
 }
 

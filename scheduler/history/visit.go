@@ -38,7 +38,7 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 			visit(&k.value)
 		}
 	}
-	for _, k := range merged(h.records.own.started.byJob[job], h.records.others.started.byJob[job]) {
+	for _, k := range merged(h.records.own.started.of(job), h.records.others.started.of(job)) {
 		visit(&k.value)
 	}
 }

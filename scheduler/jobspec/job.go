@@ -52,7 +52,7 @@ type Job struct {
 	Distribution       election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
 	Excluded           bool                  // this node does not match Nodes; RunAs is then not resolved
 	Chain              string                `json:"-"`          // the name of its chain; "" for an independent job
-	RenamedFrom        string                `json:",omitempty"` // the former name, whose records, pauses and silences the job reads
+	RenamedFrom        string                `json:",omitempty"` // the former name; see core.Names
 	OwnChainLimit      bool                  `json:"-"`          // the job sets SLA.MaxChainRuntime itself, and not through defaults
 	IsSource           bool                  `json:"-"`          // a step names this job in Parameter.From
 	ChainNeedsMajority bool                  `json:"-"`          // a job of its chain needs a majority; false for an independent job

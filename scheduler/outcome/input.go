@@ -47,8 +47,8 @@ type Agent struct {
 // Job contains the parts of a job's last known definition that affect its records.
 type Job struct {
 	Name string
-	// Chain is the name of the job's chain, or "" if the job is no longer configured.
-	Chain string
+	// Chain is the job after which the state of its chain is named, or "" if the job is no longer configured.
+	Chain core.JobID
 	// NodeFilter is "" if one node runs the job for the cluster, and otherwise the name of this node.
 	NodeFilter string
 	HostJob    bool   // as in history.Run
@@ -91,7 +91,7 @@ func (in *Input) wasHeldHere() bool { return in.Holder == in.Agent.Holder }
 
 // jobHasMoved reports whether the outcome is from a chain that its job has left.
 func (in *Input) jobHasMoved() bool {
-	return in.Job.isConfigured() && in.Job.Chain != core.Name(in.Chain)
+	return in.Job.isConfigured() && in.Job.Chain != core.JobOf(in.Chain)
 }
 
 func (in *Input) jobRunsInOtherChain() bool {

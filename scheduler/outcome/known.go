@@ -22,16 +22,17 @@ func LookUp(h *history.DB, o core.Outcome, node, nodeFilter string) Known {
 	if core.LaneOf(o.Chain) == core.Shared {
 		node = ""
 	}
+	job := h.Names().Name(o.Job)
 	known := Known{
-		Attempt: h.RecordOf(o.Job, o.Firing.UTC(), o.RequestedAt.UTC(), o.Attempt, node),
-		Newest:  h.Attempt(o.Job, o.Firing.UTC(), nodeFilter),
+		Attempt: h.RecordOf(job, o.Firing.UTC(), o.RequestedAt.UTC(), o.Attempt, node),
+		Newest:  h.Attempt(job, o.Firing.UTC(), nodeFilter),
 	}
 	switch {
 	case known.Attempt != nil && known.Attempt.Certainty() >= history.ResultAgreed:
 	case node == "":
-		known.Recent = h.ClusterRuns(o.Job, history.DefaultLimits().RunsPerJob)
+		known.Recent = h.ClusterRuns(job, history.DefaultLimits().RunsPerJob)
 	default:
-		known.Recent = h.Runs(o.Job) // This node's own runs, which the runs of other nodes cannot displace.
+		known.Recent = h.Runs(job) // This node's own runs, which the runs of other nodes cannot displace.
 	}
 	return known
 }
@@ -39,7 +40,7 @@ func LookUp(h *history.DB, o core.Outcome, node, nodeFilter string) Known {
 // StartWithoutFiring returns the start record of a run without a firing that the outcome's holder has in progress, or nil.
 // lostAfter gives up all such runs of a job together, so it does not matter which record belongs to which outcome.
 func StartWithoutFiring(h *history.DB, o core.Outcome) *history.Run {
-	for _, run := range h.Running(o.Job) {
+	for _, run := range h.Running(h.Names().Name(o.Job)) {
 		if run.Firing.IsZero() && run.Holder == uint64(o.Holder) && run.Attempt == o.Attempt {
 			return &run
 		}

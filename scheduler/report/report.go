@@ -33,6 +33,7 @@ type Report struct {
 	Hook Hook
 
 	Job      string
+	FirstJob string   // the first name of a renamed job, which identifies its alerts; may be ""
 	Line     string   // the command, if it is a line for Shell
 	Argv     []string // the command, if it is a list
 	Shell    string
@@ -122,7 +123,7 @@ func (r *Report) ID() string {
 
 // subject returns a key for the thing that failed or recovered.
 func (r *Report) subject() string {
-	subject := r.Job
+	subject := cmp.Or(r.FirstJob, r.Job)
 	if r.Hook == OnApproval {
 		subject += ": approval of " + rfc3339(r.Firing)
 	} else if r.Hook == OnProblem {

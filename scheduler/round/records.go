@@ -23,6 +23,8 @@ type History interface {
 	RunsSince(job string) time.Time
 	ClusterMissed(job string, n int) []history.Missed
 	Annotations(kind, job string) []history.Annotation
+	JobOf(history.Record) string
+	Names() core.Names
 }
 
 // Records holds everything that a node knows about the rounds of one chain. It is not safe for concurrent use.
@@ -31,32 +33,12 @@ type Records struct {
 	NodeFilter string           // see history.PassesNodeFilter
 	Older      []history.Record // records that Recent may have dropped
 	Outbox     core.Outbox      // outcomes that Recent may not have yet
-	// FormerName returns a job's renamedFrom, or "". It may be nil.
-	FormerName func(job string) string
 
 	skips map[string][]outcome.Skip
 }
 
-// Newest returns the newest attempt of a job in a round, which may be running, or nil. If the job was renamed after the
-// round, the attempt has the former name.
+// Newest returns the newest attempt of a job in a round, which may be running, or nil.
 func (r *Records) Newest(job string, at time.Time) *history.Run {
-	for _, name := range r.Names(job) {
-		if newest := r.newestUnder(name, at); newest != nil {
-			return newest
-		}
-	}
-	return nil
-}
-
-// Names returns the name of a job, and then its former name if it has one.
-func (r *Records) Names(job string) []string {
-	if r.FormerName == nil || r.FormerName(job) == "" {
-		return []string{job}
-	}
-	return []string{job, r.FormerName(job)}
-}
-
-func (r *Records) newestUnder(job string, at time.Time) *history.Run {
 	newest := r.Recent.Attempt(job, at, r.NodeFilter)
 	for _, run := range r.olderRuns(job, at) {
 		if newest == nil || history.CompareAttempts(run, newest) > 0 {
@@ -69,7 +51,7 @@ func (r *Records) newestUnder(job string, at time.Time) *history.Run {
 func (r *Records) olderRuns(job string, at time.Time) (runs []*history.Run) {
 	for _, record := range r.Older {
 		run := record.Run
-		if run != nil && run.Job == job && run.Firing.Equal(at) && history.PassesNodeFilter(r.NodeFilter, run.Node, run.HostJob) {
+		if run != nil && r.Recent.JobOf(record) == job && run.Firing.Equal(at) && history.PassesNodeFilter(r.NodeFilter, run.Node, run.HostJob) {
 			runs = append(runs, run)
 		}
 	}
@@ -95,7 +77,7 @@ func (r *Records) Misses(job string) []history.Missed {
 // Miss returns the record that a job has missed a round, or nil.
 func (r *Records) Miss(job string, at time.Time) *history.Missed {
 	for _, record := range r.Older {
-		if m := record.Missed; m != nil && m.Job == job && m.Covers(at) && history.PassesNodeFilter(r.NodeFilter, m.Node, m.HostJob) {
+		if m := record.Missed; m != nil && r.Recent.JobOf(record) == job && m.Covers(at) && history.PassesNodeFilter(r.NodeFilter, m.Node, m.HostJob) {
 			return m
 		}
 	}
@@ -137,7 +119,7 @@ func (r *Records) WasBlocked(job string, at, since time.Time) bool {
 // Unpublished returns the job's final outcome in a round from the outbox, or nil. It ignores repeats before since.
 func (r *Records) Unpublished(job string, at, since time.Time) *core.Outcome {
 	for i, o := range slices.Backward(r.Outbox) {
-		if o.Job == job && o.Firing == core.TimeOf(at) && o.Final && o.RequestedAt >= core.TimeOf(since) {
+		if o.Job == r.Recent.Names().ID(job) && o.Firing == core.TimeOf(at) && o.Final && o.RequestedAt >= core.TimeOf(since) {
 			return &r.Outbox[i]
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
@@ -37,7 +38,9 @@ var (
 func TestTranscripts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/results", func(t *testing.T, d *datadriven.TestData) string {
 		db := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return firing.AddDate(0, 0, 1) })
-		records := &round.Records{Recent: db, FormerName: func(job string) string { return "old-" + job }}
+		renames := lists.Map(chain, func(j *jobspec.Job) core.NamedJob { return core.NamedJob{Name: j.Name, RenamedFrom: "old-" + j.Name} })
+		db.SetNames(core.Names{}.Resolve(renames, nil, func(string) bool { return false }, core.TimeOf(firing)), "")
+		records := &round.Records{Recent: db}
 		for line := range strings.Lines(d.Input) {
 			add(t, db, records, append(strings.Fields(line), "0/1"))
 		}
@@ -64,7 +67,7 @@ func TestRepeatOfAnyDependencyVoidsTheResultOfAJoin(t *testing.T) {
 	}
 	for _, repeated := range []string{"left", "right"} {
 		db := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return firing.AddDate(0, 0, 1) })
-		records := &round.Records{Recent: db, FormerName: func(string) string { return "" }}
+		records := &round.Records{Recent: db}
 		for _, job := range jobs {
 			add(t, db, records, []string{"recent", job.Name, "success", "0/1"})
 		}
@@ -91,7 +94,7 @@ func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
 	if repeat > 0 {
 		run.RepeatedAt = firing.Add(time.Duration(repeat) * time.Minute)
 	}
-	o := core.Outcome{Run: core.Run{Job: job, Firing: core.TimeOf(firing), Attempt: attempt}, RequestedAt: core.TimeOf(run.RepeatedAt), Final: true}
+	o := core.Outcome{Run: core.Run{Job: db.Names().ID(job), Firing: core.TimeOf(firing), Attempt: attempt}, RequestedAt: core.TimeOf(run.RepeatedAt), Final: true}
 	o.First, o.Result = o.Firing, outcome.ResultOf(run.Outcome)
 	switch {
 	case place == "outbox":

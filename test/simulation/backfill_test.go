@@ -17,7 +17,7 @@ func (w *world) backfill() {
 			c, n := &w.chains[w.rand.IntN(len(w.chains))], w.member()
 			if first := c.jobs[0]; !first.pinned {
 				past := every(c.periods[0]).Prev(n.now() - 20_000 - w.upTo(30_000))
-				n.submit(core.Request{Action: core.Backfill, Job: first.Name, Firing: past, Again: true})
+				n.submit(core.Request{Action: core.Backfill, Job: first.ID, Firing: past, Again: true})
 			}
 		})
 	}
@@ -52,7 +52,7 @@ func (w *world) checkBackfills(key string, old, s *core.State) {
 	}
 }
 
-func waitingFirings(s *core.State, job string) (firings []Time) {
+func waitingFirings(s *core.State, job core.JobID) (firings []Time) {
 	for _, r := range s.Rounds {
 		if x := r.Of(job); x != nil && x.Request == 0 && x.IsWaitingFirstAttempt() {
 			firings = append(firings, r.Firing)
@@ -62,7 +62,7 @@ func waitingFirings(s *core.State, job string) (firings []Time) {
 }
 
 // wasStartedByHand reports whether a person may have started a job for the present, which replaces any run.
-func (w *world) wasStartedByHand(job string, since Time) bool {
+func (w *world) wasStartedByHand(job core.JobID, since Time) bool {
 	for _, q := range w.requests {
 		isRecent := q.reply == 0 || q.At >= since-core.RequestLimit
 		if q.Job == job && isRecent && (q.Action == core.StartJob || q.Action == core.StartRound) {

@@ -31,7 +31,7 @@ type checker struct {
 	idle      int                       // those that changed nothing
 
 	// What operators did.
-	paused     map[string][]core.Span // until the end has reached all nodes
+	paused     map[core.JobID][]core.Span // until the end has reached all nodes
 	awaiting   []Time
 	latest     int // edition
 	lastReload Time
@@ -79,7 +79,7 @@ func newChecker() checker {
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		firstWrite: map[string]Time{}, preferredRuns: map[core.Run][]*process{},
 		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{}, heldUp: map[core.Run]bool{},
-		paused: map[string][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
+		paused: map[core.JobID][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
 
@@ -90,7 +90,7 @@ func (w *world) check(ok bool, rule string, about any) {
 	}
 }
 
-func attempt(r core.Run, job string, n int) core.Run { r.Job, r.Attempt = job, n; return r }
+func attempt(r core.Run, job core.JobID, n int) core.Run { r.Job, r.Attempt = job, n; return r }
 
 func within(spans []core.Span, from, to Time) bool {
 	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.First <= to && from <= s.Last })
@@ -113,7 +113,7 @@ func (w *world) fenced(r core.Run, requestedAt Time) bool {
 // proposed sees each value before it is sent to the store.
 func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, err error) {
 	w.check(err == nil, "unreadable state", key)
-	if w.isSpoiled(key) {
+	if w.isSpoiled(core.JobID(key)) {
 		return
 	}
 	// An owner confirms a change of another node with one write, and each request is a write.
@@ -158,7 +158,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	for _, o := range s.Outbox {
 		if (o.Result == core.Missed || o.Cause == core.Running) && !slices.Contains(old.Outbox, o) {
 			w.authors[o] = append(w.authors[o], author{a, w.time})
-			cannotRun := w.jobs[o.Job].second || a.lacks[o.Job] != ""
+			cannotRun := w.jobs[o.Job].second || a.lacks[string(o.Job)] != ""
 			w.check(cannotRun || o.Cause != core.Changed || !within(old.Backlog.Firings, o.First, o.Firing), "an edit dropped the backlog", o)
 		}
 	}
@@ -206,12 +206,12 @@ func (w *world) started(p *process) {
 	if w.isSpoiled(run.Job) {
 		return
 	}
-	w.check(!w.isSpoiled(run.Chain), "started by a forged state", run)
+	w.check(!w.isSpoiled(core.JobID(run.Chain)), "started by a forged state", run)
 	if j.preferLeader {
 		w.startedPreferred(p)
 		return
 	}
-	edited := w.chainOf[j.Name].periods[0] != w.chainOf[j.Name].periods[1] // That ends the delay, and so does a repeat.
+	edited := w.chainOf[j.ID].periods[0] != w.chainOf[j.ID].periods[1] // That ends the delay, and so does a repeat.
 	w.check(w.splay == 0 || n.now() >= run.Firing+w.splay || edited || w.repeats(run.Chain, run.Firing) > 0, "before its splay", run)
 	w.check(w.ran[run] == nil, "twice", run)
 	once := core.Run{Job: run.Job, Firing: run.Firing}
@@ -234,8 +234,8 @@ func (w *world) started(p *process) {
 	if q == nil && run.Attempt == 1 {
 		mayWait := func(j *core.Job) bool { return queues(j) || j.Concurrency == core.Replace }
 		w.check(j.step() || j.ever(mayWait) || n.now() <= run.Firing+deadline || w.heldUp[run], "after the deadline", run)
-		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
-			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing+w.splay && run.Firing+w.splay <= min(x.Last, w.pauseEnd(j.Name, x.First))
+		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.ID], func(x pause) bool {
+			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing+w.splay && run.Firing+w.splay <= min(x.Last, w.pauseEnd(j.ID, x.First))
 		}), "ran in a pause", run)
 	}
 	w.checkOrder(p, j, q)
@@ -244,7 +244,7 @@ func (w *world) started(p *process) {
 }
 
 // pauseEnd returns the last instant that is certainly part of the pause with a start.
-func (w *world) pauseEnd(job string, first Time) Time {
+func (w *world) pauseEnd(job core.JobID, first Time) Time {
 	i := slices.IndexFunc(w.paused[job], func(s core.Span) bool { return s.First == first })
 	return w.paused[job][i].Last - 3000 - skew
 }
@@ -256,11 +256,11 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 		previous := attempt(run, run.Job, run.Attempt-1)
 		lost := w.outcomes[previous].Result == core.Lost || w.mayBeLost(previous)
 		allowed := j.ever(func(j *core.Job) bool { return run.Attempt <= 1+j.Retry.Maximum })
-		w.check(allowed && (w.ran[previous] != nil && w.ran[previous].result == core.Failed && !w.ran[previous].noRetry || lost && len(w.chainOf[j.Name].jobs) > 1),
+		w.check(allowed && (w.ran[previous] != nil && w.ran[previous].result == core.Failed && !w.ran[previous].noRetry || lost && len(w.chainOf[j.ID].jobs) > 1),
 			"retry without a failure", run)
 	}
-	if q != nil && (q.Job == j.Name || slices.Contains(q.With, j.Name)) {
-		w.check(q.Again || q.Firing == 0 || j.Name != "send" || w.approved(q.Firing), "a backfill passed an approval", run)
+	if q != nil && (q.Job == j.ID || slices.Contains(q.With, j.ID)) {
+		w.check(q.Again || q.Firing == 0 || j.ID != "send" || w.approved(q.Firing), "a backfill passed an approval", run)
 		return
 	}
 	for _, name := range j.After {
@@ -272,7 +272,7 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 }
 
 // succeeded reports whether a job has ever succeeded for a firing.
-func (w *world) succeeded(job string, firing Time) bool {
+func (w *world) succeeded(job core.JobID, firing Time) bool {
 	return w.jobs[job].Approval && w.approved(firing) || slices.ContainsFunc(w.processes, func(p *process) bool {
 		return p.Job == job && p.Firing == firing && p.result == core.Succeeded
 	})
@@ -318,7 +318,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 				granted = o
 			}
 			q := w.requests[granted.Request]
-			return o.Job == p.Job && (j.Concurrency == core.Forbid || q == nil || q.Job != j.Name || o.holder == p.holder)
+			return o.Job == p.Job && (j.Concurrency == core.Forbid || q == nil || q.Job != j.ID || o.holder == p.holder)
 		}
 		counted := Time(suspectAfter)
 		switch {

@@ -14,7 +14,7 @@ import (
 // select it have no guarantees then. All checks still apply to the others.
 
 // isSpoiled reports whether a compromised worker may run a job, or write a key.
-func (w *world) isSpoiled(name string) bool { return w.compromised && w.isTagged(name) }
+func (w *world) isSpoiled(name core.JobID) bool { return w.compromised && w.isTagged(name) }
 
 // forger makes up the messages of the compromised worker. It knows the true states and ballots, so that its messages
 // would be accepted from another worker.
@@ -24,7 +24,7 @@ type forger struct {
 }
 
 func (w *world) compromise() {
-	keys := slices.Sorted(maps.Keys(w.jobs))
+	keys := keysOf(slices.Sorted(maps.Keys(w.jobs)))
 	keys = append(keys, core.SlotsKey, register.MembersKey)
 	w.at(faultsFrom, forger{w.nodes[w.size], keys}.keepSending)
 }
@@ -79,7 +79,7 @@ func (f forger) anyKey() string {
 	if f.oneIn(3) {
 		return pick(f.world, f.keys...)
 	}
-	return pick(f.world, f.taggedJobs...)
+	return string(pick(f.world, f.taggedJobs...))
 }
 
 // distort replaces some parts of a value.

@@ -25,15 +25,15 @@ const workerTag = "web"
 // withTagged adds the chains that confined workers may run.
 func (s jobSet) withTagged() jobSet {
 	tagged := []chain{
-		periodic(1000, &job{Job: core.Job{Name: "web-tick"}, lasts: 50}),
-		periodic(2000, &job{Job: core.Job{Name: "web-all", OnMissed: core.RunAll}, lasts: 100}),
-		periodic(4000, &job{Job: core.Job{Name: "web-forbid", Concurrency: core.Forbid, Retry: retry}, lasts: 1500, fails: 3}),
-		periodic(5000, &job{Job: core.Job{Name: "web-long", Concurrency: core.Forbid}, lasts: 7000}),
-		periodic(3000, &job{Job: core.Job{Name: "web-replace", Concurrency: core.Replace}, lasts: 3500}),
+		periodic(1000, &job{Job: core.Job{ID: "web-tick"}, lasts: 50}),
+		periodic(2000, &job{Job: core.Job{ID: "web-all", OnMissed: core.RunAll}, lasts: 100}),
+		periodic(4000, &job{Job: core.Job{ID: "web-forbid", Concurrency: core.Forbid, Retry: retry}, lasts: 1500, fails: 3}),
+		periodic(5000, &job{Job: core.Job{ID: "web-long", Concurrency: core.Forbid}, lasts: 7000}),
+		periodic(3000, &job{Job: core.Job{ID: "web-replace", Concurrency: core.Replace}, lasts: 3500}),
 		periodic(6000,
-			&job{Job: core.Job{Name: "web-build", Retry: retry}, lasts: 100, fails: 4},
-			&job{Job: core.Job{Name: "web-publish", After: after("web-build"), Retry: retry}, lasts: 300, fails: 3},
-			&job{Job: core.Job{Name: "web-added", After: after("web-build")}, lasts: 50, second: true}),
+			&job{Job: core.Job{ID: "web-build", Retry: retry}, lasts: 100, fails: 4},
+			&job{Job: core.Job{ID: "web-publish", After: after("web-build"), Retry: retry}, lasts: 300, fails: 3},
+			&job{Job: core.Job{ID: "web-added", After: after("web-build")}, lasts: 50, second: true}),
 	}
 	for i := range tagged {
 		tagged[i].tagged = true
@@ -42,7 +42,7 @@ func (s jobSet) withTagged() jobSet {
 }
 
 // isTagged reports whether a name is that of a job with workerTag, and so also of a key that confined workers may write.
-func (s jobSet) isTagged(name string) bool { return slices.Contains(s.taggedJobs, name) }
+func (s jobSet) isTagged(name core.JobID) bool { return slices.Contains(s.taggedJobs, name) }
 
 func (n *node) isConfined() bool { return n.index >= n.size && n.index < n.size+n.confined }
 
@@ -91,13 +91,13 @@ func (w *world) readableBy(node string) (keys []string, confined bool) {
 	if !w.nodeNamed(node).isConfined() {
 		return nil, false
 	}
-	return confine.ScopeOf(w.taggedJobs).Readable, true
+	return confine.ScopeOf(keysOf(w.taggedJobs)).Readable, true
 }
 
 // receive passes a message to the register. As on a connection, the sender is known whatever the message says.
 func (a *agent) receive(from *node, m register.Message) {
 	if from.isConfined() && from != a.node {
-		m = confine.WithinScope(confine.ScopeOf(a.taggedJobs), m, a.gossip, a.now())
+		m = confine.WithinScope(confine.ScopeOf(keysOf(a.taggedJobs)), m, a.gossip, a.now())
 		m.From = from.name
 		m.To = a.name
 	}
@@ -111,15 +111,15 @@ func (a *agent) receive(from *node, m register.Message) {
 func (w *world) checkDisclosure(m register.Message) {
 	const rule = "a confined worker learns of another state"
 	for _, r := range m.Requests {
-		w.check(w.isTagged(r.Key), rule, r.Key)
+		w.check(w.isTagged(core.JobID(r.Key)), rule, r.Key)
 	}
 	for _, r := range m.Replies {
-		w.check(w.isTagged(r.Key), rule, r.Key)
+		w.check(w.isTagged(core.JobID(r.Key)), rule, r.Key)
 	}
 	if m.Beat == nil {
 		return
 	}
 	for _, c := range m.Beat.Copies {
-		w.check(w.isTagged(c.Key), rule, c.Key)
+		w.check(w.isTagged(core.JobID(c.Key)), rule, c.Key)
 	}
 }

@@ -23,8 +23,8 @@ var delayed = []chain{
 	delayedChain("late-replace", core.Replace),
 }
 
-func delayedChain(name string, policy core.Concurrency) chain {
-	rules := core.Job{Name: name, Deadline: delayedDeadline, Concurrency: policy, PreferLeader: true}
+func delayedChain(name core.JobID, policy core.Concurrency) chain {
+	rules := core.Job{ID: name, Deadline: delayedDeadline, Concurrency: policy, PreferLeader: true}
 	return periodic(delayedPeriod, &job{Job: rules, lasts: 200, preferLeader: true})
 }
 
@@ -80,7 +80,7 @@ func (w *world) finishDelayed() {
 	succeeded := func(p *process) bool { return p.result == core.Succeeded }
 	for _, c := range delayed {
 		for at := every(delayedPeriod).Next(faultsFrom); at < calmTo; at += delayedPeriod {
-			run := core.Run{Job: c.key(), Firing: at, Attempt: 1}
+			run := core.Run{Job: c.id(), Firing: at, Attempt: 1}
 			w.check(slices.ContainsFunc(w.preferredRuns[run], succeeded), "the wait has cost a firing", run)
 		}
 	}

@@ -73,7 +73,7 @@ func (a *agent) elect(heard []*node) {
 		a.rewatch()
 	}
 
-	var roles map[string]core.Role
+	var roles map[core.JobID]core.Role
 	if a.elected != "" {
 		roles = a.electedRoles()
 	} else {
@@ -94,11 +94,11 @@ func (a *agent) elect(heard []*node) {
 
 // modelRoles is a model of the election. Its nodes disagree while links are cut, and a rival takes itself for the owner
 // of everything, so the checks show that safety does not depend on the election.
-func (a *agent) modelRoles(heard []*node) map[string]core.Role {
+func (a *agent) modelRoles(heard []*node) map[core.JobID]core.Role {
 	agreeing := slices.DeleteFunc(slices.Clone(heard), func(o *node) bool {
 		return a.store == gossip && (o.edition != a.edition || max(o.offset-a.offset, a.offset-o.offset) >= skew) || !slices.Contains(a.members, o.name)
 	})
-	roles := make(map[string]core.Role)
+	roles := make(map[core.JobID]core.Role)
 	decides := a.quorate(agreeing)
 	owners := agreeing
 	if len(agreeing) > 1 {
@@ -135,7 +135,7 @@ func (n *node) pinnedTo() string {
 }
 
 // spread gives jobs different owners, except on a store, whose leader runs all.
-func (w *world) spread(job string) int {
+func (w *world) spread(job core.JobID) int {
 	if w.store == shared {
 		return 0
 	}
@@ -144,8 +144,8 @@ func (w *world) spread(job string) int {
 
 // owns reports whether the agent looks after a key of the register.
 func (a *agent) owns(key string) bool {
-	if a.jobs[key] != nil {
-		return a.roles[key] != core.Bystander
+	if a.jobs[core.JobID(key)] != nil {
+		return a.roles[core.JobID(key)] != core.Bystander
 	}
 	return a.leads
 }

@@ -9,9 +9,9 @@ import (
 // This file adds PreferLeader jobs. They may run twice, so they have checks of their own.
 
 var preferred = []chain{
-	periodic(4000, &job{Job: core.Job{Name: "poll", Deadline: deadline}, lasts: 100, preferLeader: true}),
+	periodic(4000, &job{Job: core.Job{ID: "poll", Deadline: deadline}, lasts: 100, preferLeader: true}),
 	periodic(12_000, &job{
-		Job:   core.Job{Name: "insist", PreferLeader: true, Deadline: deadline, Concurrency: core.Forbid, Retry: core.Retry{Maximum: 2, InitialDelay: 2500, MaximumDelay: 2500, Multiplier: 1}},
+		Job:   core.Job{ID: "insist", PreferLeader: true, Deadline: deadline, Concurrency: core.Forbid, Retry: core.Retry{Maximum: 2, InitialDelay: 2500, MaximumDelay: 2500, Multiplier: 1}},
 		lasts: 800, fails: 2, preferLeader: true,
 	}),
 }
@@ -38,14 +38,14 @@ func (a *agent) sharedChain(c chain) *core.Chain {
 func (a *agent) preferredChains() (list []*core.Chain) {
 	for _, c := range a.preferred {
 		list = append(list, a.sharedChain(c))
-		if f := a.fallbacks[c.key()]; f.Used() {
+		if f := a.fallbacks[c.id()]; f.Used() {
 			list = append(list, f.Chain(a.sharedChain(c)))
 		}
 	}
 	return list
 }
 
-func (a *agent) Fallback(name string) core.Fallback { return a.fallbacks[name] }
+func (a *agent) Fallback(name core.JobID) core.Fallback { return a.fallbacks[name] }
 
 // trackOutage notes when an outage began, and saves Chain.DelayedAfter for the next agent while the outage lasts.
 func (a *agent) trackOutage(cutOff bool) {
@@ -55,7 +55,7 @@ func (a *agent) trackOutage(cutOff bool) {
 	case a.outageBegan == 0:
 		a.outageBegan, a.disk.delayed = a.time, make(map[string]Time)
 		for _, c := range a.preferred {
-			a.disk.delayed[c.key()] = a.fallbacks[c.key()].Handled(a.loop, a.sharedChain(c))
+			a.disk.delayed[c.key()] = a.fallbacks[c.id()].Handled(a.loop, a.sharedChain(c))
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (a *agent) trackOutage(cutOff bool) {
 func (a *agent) fallBack(cutOff bool) {
 	a.trackOutage(cutOff)
 	for _, c := range a.preferred {
-		f := a.fallbacks[c.key()]
+		f := a.fallbacks[c.id()]
 		alone := cutOff && (f.Active() || f.Delay(a.loop, a.sharedChain(c), a.time-a.outageBegan, a.now()) == 0)
 		if f.Active() == alone {
 			continue
@@ -72,9 +72,9 @@ func (a *agent) fallBack(cutOff bool) {
 		if alone {
 			f.Begin(a.loop, a.sharedChain(c), a.now())
 		} else {
-			f.End(a.loop, c.key())
+			f.End(a.loop, c.id())
 		}
-		a.fallbacks[c.key()] = f
+		a.fallbacks[c.id()] = f
 		a.loop.Set(f.Chain(a.sharedChain(c)))
 		a.loop.Touch(c.key())
 	}
@@ -130,7 +130,7 @@ func (w *world) startedPreferred(p *process) {
 func (w *world) finishPreferred() {
 	for _, c := range w.preferred {
 		for at := every(c.periods[0]).Next(calmFrom); at < calmTo; at += c.periods[0] {
-			run := core.Run{Job: c.key(), Firing: at, Attempt: 1}
+			run := core.Run{Job: c.id(), Firing: at, Attempt: 1}
 			w.check(len(w.preferredRuns[run]) == 1, "not run once", run)
 		}
 	}

@@ -305,7 +305,7 @@ func (w *world) askWithOldList() {
 		w.partition(1 << 2)
 		w.configure([]string{"0"})
 		for _, c := range w.chains { // the failed attempts raise its ballots above those of node 0
-			w.nodes[2].submit(core.Request{Action: core.StartJob, Job: c.key()})
+			w.nodes[2].submit(core.Request{Action: core.StartJob, Job: c.id()})
 		}
 	})
 	w.at(faultsFrom+30_000+w.upTo(500), func() { w.partition(1<<1 | 1<<2) })

@@ -36,9 +36,9 @@ func (a *agent) asAuthor() outcome.Agent {
 	return outcome.Agent{Node: a.name, Holder: a.disk.holder, Now: a.now().UTC(), Started: (a.booted + a.offset).UTC(), InCluster: true}
 }
 
-func (a *agent) describeJob(name string) outcome.Job {
+func (a *agent) describeJob(name core.JobID) outcome.Job {
 	j := a.jobs[name]
-	return outcome.Job{Name: name, Chain: a.keyOf(a.chainOf[name]), Enabled: true, After: j.After, Replaces: j.Concurrency == core.Replace}
+	return outcome.Job{Name: string(name), Chain: core.JobID(a.keyOf(a.chainOf[name])), Enabled: true, After: keysOf(j.After), Replaces: j.Concurrency == core.Replace}
 }
 
 func (w *world) newRunID() string {
@@ -52,7 +52,7 @@ func (a *agent) recordStart(p *process) {
 		return
 	}
 	p.stored = history.Run{
-		ID: a.newRunID(), Job: p.Job, Node: a.name, Firing: p.Firing.UTC(), RepeatedAt: p.RequestedAt.UTC(), Attempt: p.Attempt,
+		ID: a.newRunID(), Job: string(p.Job), Node: a.name, Firing: p.Firing.UTC(), RepeatedAt: p.RequestedAt.UTC(), Attempt: p.Attempt,
 		StartedAt: a.now().UTC(), AloneSince: p.record.AloneSince.UTC(),
 	}
 	a.byRunID[p.stored.ID] = p
@@ -194,15 +194,15 @@ type recordSummary struct {
 	certainty        history.Certainty
 }
 
-func summary(h *history.DB, job string) map[recordSummary]bool {
+func summary(h *history.DB, job core.JobID) map[recordSummary]bool {
 	all := make(map[recordSummary]bool)
-	for _, r := range append(h.ClusterRuns(job, allRecords), h.Running(job)...) {
+	for _, r := range append(h.ClusterRuns(string(job), allRecords), h.Running(string(job))...) {
 		all[recordSummary{id: r.ID, node: r.Node, result: string(r.Outcome), firing: core.TimeOf(r.Firing), certainty: r.Certainty()}] = true
 	}
-	for _, m := range h.ClusterMissed(job, allRecords) {
+	for _, m := range h.ClusterMissed(string(job), allRecords) {
 		all[recordSummary{node: m.Node, result: m.Code, first: core.TimeOf(m.Oldest()), firing: core.TimeOf(m.Firing)}] = true
 	}
-	for _, n := range h.Annotations(outcome.SkipKind, job) {
+	for _, n := range h.Annotations(outcome.SkipKind, string(job)) {
 		all[recordSummary{id: n.ID, node: n.Node}] = true
 	}
 	return all
@@ -221,8 +221,8 @@ func differences(a, b map[recordSummary]bool) (only []recordSummary) {
 }
 
 // checkRecords compares the records of a job with what its processes did.
-func (w *world) checkRecords(h *history.DB, job string) {
-	runs := h.ClusterRuns(job, allRecords)
+func (w *world) checkRecords(h *history.DB, job core.JobID) {
+	runs := h.ClusterRuns(string(job), allRecords)
 	explained := make(map[string]bool)
 	for _, p := range w.byRunID {
 		if p.Job != job {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 type Time = core.Time
@@ -73,70 +74,71 @@ var retry = core.Retry{Maximum: 2, InitialDelay: 300, MaximumDelay: 900, Multipl
 // sizes are those of the limits, by edition.
 var sizes = [2]map[string]int{{"one": 1, "busy": 1, "some": 2, cpu: 1}, {"one": 1, "busy": 1, "some": 3, cpu: 1}}
 
-func after(names ...string) []string { return names }
+func after(names ...core.JobID) []core.JobID { return names }
 
 func periodic(period Time, jobs ...*job) chain {
 	return chain{periods: [2]Time{period, period}, jobs: jobs}
 }
 
 var standard = newJobSet([]chain{
-	periodic(1000, &job{Job: core.Job{Name: "tick"}, lasts: 50}),
-	periodic(2000, &job{Job: core.Job{Name: "all", OnMissed: core.RunAll}, lasts: 100, pinned: true}),
-	periodic(4000, &job{Job: core.Job{Name: "all-in-turn", OnMissed: core.RunAll, Concurrency: core.Forbid, Retry: retry, MissedWithin: 20_000}, lasts: 200, fails: 3}),
-	periodic(3000, &job{Job: core.Job{Name: "once", OnMissed: core.RunOnce}, lasts: 300}),
-	periodic(4000, &job{Job: core.Job{Name: "forbid", Concurrency: core.Forbid, Retry: retry}, lasts: 1500, fails: 3}),
-	periodic(3000, &job{Job: core.Job{Name: "replace", Concurrency: core.Replace}, lasts: 3500}),
-	periodic(5000, &job{Job: core.Job{Name: "fussy", OnlyIfLastSucceeded: true}, lasts: 100, fails: 8}),
-	periodic(15_000, &job{Job: core.Job{Name: "long", Concurrency: core.Forbid, Uses: []string{"some"}}, lasts: 9000}),
+	periodic(1000, &job{Job: core.Job{ID: "tick"}, lasts: 50}),
+	periodic(2000, &job{Job: core.Job{ID: "all", OnMissed: core.RunAll}, lasts: 100, pinned: true}),
+	periodic(4000, &job{Job: core.Job{ID: "all-in-turn", OnMissed: core.RunAll, Concurrency: core.Forbid, Retry: retry, MissedWithin: 20_000}, lasts: 200, fails: 3}),
+	periodic(3000, &job{Job: core.Job{ID: "once", OnMissed: core.RunOnce}, lasts: 300}),
+	periodic(4000, &job{Job: core.Job{ID: "forbid", Concurrency: core.Forbid, Retry: retry}, lasts: 1500, fails: 3}),
+	periodic(3000, &job{Job: core.Job{ID: "replace", Concurrency: core.Replace}, lasts: 3500}),
+	periodic(5000, &job{Job: core.Job{ID: "fussy", OnlyIfLastSucceeded: true}, lasts: 100, fails: 8}),
+	periodic(15_000, &job{Job: core.Job{ID: "long", Concurrency: core.Forbid, Uses: []string{"some"}}, lasts: 9000}),
 	// Two jobs that nearly always fill a limit, so that one waits while the node of the other has a fault.
-	periodic(10_000, &job{Job: core.Job{Name: "hog", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 7000}),
-	periodic(10_000, &job{Job: core.Job{Name: "rival", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 2000}),
-	periodic(8000, &job{Job: core.Job{Name: "slot", Uses: []string{"one"}}, lasts: 800}),
-	periodic(8000, &job{Job: core.Job{Name: "slots", Uses: []string{"one", "some"}, MissedWithin: 9000}, lasts: 800}),
-	{periods: [2]Time{2000, 3000}, jobs: []*job{{Job: core.Job{Name: "moving", OnMissed: core.RunAll}, lasts: 50, pinned: true}}},
-	periodic(2000, &job{Job: core.Job{Name: "passing", OnMissed: core.RunAll, Retry: retry}, lasts: 400, fails: 3, second: true}),
+	periodic(10_000, &job{Job: core.Job{ID: "hog", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 7000}),
+	periodic(10_000, &job{Job: core.Job{ID: "rival", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 2000}),
+	periodic(8000, &job{Job: core.Job{ID: "slot", Uses: []string{"one"}}, lasts: 800}),
+	periodic(8000, &job{Job: core.Job{ID: "slots", Uses: []string{"one", "some"}, MissedWithin: 9000}, lasts: 800}),
+	{periods: [2]Time{2000, 3000}, jobs: []*job{{Job: core.Job{ID: "moving", OnMissed: core.RunAll}, lasts: 50, pinned: true}}},
+	periodic(2000, &job{Job: core.Job{ID: "passing", OnMissed: core.RunAll, Retry: retry}, lasts: 400, fails: 3, second: true}),
 	periodic(6000,
-		&job{Job: core.Job{Name: "dump", Retry: retry}, lasts: 100, fails: 4},
-		&job{Job: core.Job{Name: "left", After: after("dump"), Retry: retry, Uses: []string{"some"}}, lasts: 300, fails: 3},
-		&job{Job: core.Job{Name: "right", After: after("dump")}, lasts: 700, fails: 5, pinned: true},
-		&job{Job: core.Job{Name: "join", After: after("left", "right")}, lasts: 50},
-		&job{Job: core.Job{Name: "tidy", After: after("join"), AllDone: true}, lasts: 50},
-		&job{Job: core.Job{Name: "added", After: after("dump")}, lasts: 50, second: true}),
+		&job{Job: core.Job{ID: "dump", Retry: retry}, lasts: 100, fails: 4},
+		&job{Job: core.Job{ID: "left", After: after("dump"), Retry: retry, Uses: []string{"some"}}, lasts: 300, fails: 3},
+		&job{Job: core.Job{ID: "right", After: after("dump")}, lasts: 700, fails: 5, pinned: true},
+		&job{Job: core.Job{ID: "join", After: after("left", "right")}, lasts: 50},
+		&job{Job: core.Job{ID: "tidy", After: after("join"), AllDone: true}, lasts: 50},
+		&job{Job: core.Job{ID: "added", After: after("dump")}, lasts: 50, second: true}),
 	periodic(7000,
-		&job{Job: core.Job{Name: "prepare", OnMissed: core.RunAll}, lasts: 100},
-		&job{Job: core.Job{Name: "fetch"}, lasts: 100},
-		&job{Job: core.Job{Name: "checked", After: after("prepare", "fetch"), Approval: true}},
-		&job{Job: core.Job{Name: "send", After: after("checked")}, lasts: 50}),
+		&job{Job: core.Job{ID: "prepare", OnMissed: core.RunAll}, lasts: 100},
+		&job{Job: core.Job{ID: "fetch"}, lasts: 100},
+		&job{Job: core.Job{ID: "checked", After: after("prepare", "fetch"), Approval: true}},
+		&job{Job: core.Job{ID: "send", After: after("checked")}, lasts: 50}),
 })
 
 // jobSet is the configuration of a run.
 type jobSet struct {
 	chains    []chain
-	jobs      map[string]*job
-	chainOf   map[string]*chain // by job
-	preferred []chain           // of PreferLeader jobs
+	jobs      map[core.JobID]*job
+	chainOf   map[core.JobID]*chain // by job
+	preferred []chain               // of PreferLeader jobs
 
-	taggedJobs []string
+	taggedJobs []core.JobID
 }
 
 func newJobSet(list []chain) jobSet {
-	s := jobSet{chains: list, jobs: make(map[string]*job), chainOf: make(map[string]*chain)}
+	s := jobSet{chains: list, jobs: make(map[core.JobID]*job), chainOf: make(map[core.JobID]*chain)}
 	for i := range list {
 		for _, j := range list[i].jobs {
 			if j.Deadline == 0 { // parallel runs share the others
 				j.Deadline = deadline
 			}
-			s.jobs[j.Name], s.chainOf[j.Name] = j, &list[i]
+			s.jobs[j.ID], s.chainOf[j.ID] = j, &list[i]
 			if list[i].tagged {
-				s.taggedJobs = append(s.taggedJobs, j.Name)
+				s.taggedJobs = append(s.taggedJobs, j.ID)
 			}
 		}
 	}
 	return s
 }
 
-func (c *chain) key() string { return c.jobs[0].Name }
-func (j *job) step() bool    { return len(j.After) > 0 }
+func (c *chain) id() core.JobID { return c.jobs[0].ID }
+func (c *chain) key() string    { return string(c.id()) }
+func (j *job) step() bool       { return len(j.After) > 0 }
 
 const renamed = "new "
 
@@ -144,7 +146,7 @@ const renamed = "new "
 func (s jobSet) regrouped() jobSet {
 	list := slices.Clone(s.chains)
 	for i, c := range list {
-		list[i].jobs = slices.Insert(slices.Clone(c.jobs), 1, &job{Job: core.Job{Name: renamed + c.key()}, lasts: 50, second: true})
+		list[i].jobs = slices.Insert(slices.Clone(c.jobs), 1, &job{Job: core.Job{ID: renamed + c.id()}, lasts: 50, second: true})
 	}
 	return newJobSet(list)
 }
@@ -179,7 +181,7 @@ func (n *node) configuration() (list []*core.Chain) {
 			if n.edition == 1 && j.edited != nil {
 				job = *j.edited
 			}
-			job.Unable = n.agent.lacks[j.Name] != ""
+			job.Unable = n.agent.lacks[string(j.ID)] != ""
 			if n.retryDelay != 0 {
 				job.Retry.InitialDelay, job.Retry.MaximumDelay = n.retryDelay, n.retryDelay
 			}
@@ -192,4 +194,9 @@ func (n *node) configuration() (list []*core.Chain) {
 		}
 	}
 	return append(list, n.agent.preferredChains()...)
+}
+
+// keysOf returns the IDs of some jobs as keys or names.
+func keysOf(jobs []core.JobID) []string {
+	return lists.Map(jobs, func(job core.JobID) string { return string(job) })
 }

@@ -25,10 +25,10 @@ func (w *world) drawJobs() jobSet {
 			c.periods[1] = pick[Time](w, 2000, 3000, 5000)
 		}
 		for i := range firsts + steps {
-			place := core.Job{Name: fmt.Sprint(string(letter), i, strings.Repeat("'", w.rand.IntN(3))), Deadline: deadline} // see spread
+			place := core.Job{ID: core.JobID(fmt.Sprint(string(letter), i, strings.Repeat("'", w.rand.IntN(3)))), Deadline: deadline} // see spread
 			for k, before := range c.jobs {
 				if i >= firsts && (i == firsts || w.oneIn(2) || k == i-1 && place.After == nil) {
-					place.After, place.AllDone = append(place.After, before.Name), w.oneIn(4)
+					place.After, place.AllDone = append(place.After, before.ID), w.oneIn(4)
 				}
 			}
 			j := &job{Job: w.drawSettings(place), lasts: pick[Time](w, 50, 50, 700, 2500, 3500), fails: pick(w, 0, 2, 8), pinned: w.oneIn(8)}
@@ -77,13 +77,13 @@ func (a *agent) replacing(p *process) {
 // checkCause checks that the settings of a job explain why it did not start.
 func (w *world) checkCause(run core.Run, o core.Outcome, j *job) {
 	ran := func(f func(*process) bool) bool {
-		return slices.ContainsFunc(w.processes, func(p *process) bool { return p.Job == j.Name && f(p) })
+		return slices.ContainsFunc(w.processes, func(p *process) bool { return p.Job == j.ID && f(p) })
 	}
 	switch calm := w.quiet && !w.rolling; o.Cause {
 	case core.Running:
 		overlaps := ran(func(p *process) bool { return p.ended == 0 || p.ended >= run.Firing-2*skew })
 		// The same write may have granted a retry, which starts after this outcome is published.
-		starting := calm && w.claims(func(c claim) bool { return c.Job == j.Name && c.Attempt > 1 && w.ran[c.Run] == nil }) > 0
+		starting := calm && w.claims(func(c claim) bool { return c.Job == j.ID && c.Attempt > 1 && w.ran[c.Run] == nil }) > 0
 		w.check(j.Concurrency != core.Allow && (!calm || overlaps || starting || len(j.Uses) > 0), "skipped although nothing ran", o)
 		w.check(j.OnMissed == core.Skip || len(j.Uses) == 0 || run.Request != 0, "skipped although it queues", o)
 		w.check(j.OnMissed == core.Skip || run.Request != 0 || slices.ContainsFunc(w.authors[o], func(a author) bool {
@@ -98,7 +98,7 @@ func (w *world) checkCause(run core.Run, o core.Outcome, j *job) {
 		w.check(!j.step() && (run.Attempt > 1 || newestOnly || overdue), "superseded against its policy", o)
 		w.check(run.Attempt == 1 || w.claims(func(c claim) bool { return c.Job == run.Job && c.Firing > run.Firing }) > 0, "superseded by an older firing", o)
 	case core.Overflow:
-		w.check(!calm || w.time+2*skew >= run.Firing+maxWaiting*w.chainOf[j.Name].periods[0], "overflow of a short queue", o)
+		w.check(!calm || w.time+2*skew >= run.Firing+maxWaiting*w.chainOf[j.ID].periods[0], "overflow of a short queue", o)
 		w.check(!calm || j.lasts > 1000 || len(j.Uses) > 0 || j.Retry.Maximum > 0 || !j.step() || j.AllDone || w.time > relief, "overflow of an idle step", o)
 	default:
 	}
@@ -110,9 +110,9 @@ func (w *world) checkSequence(j *job) {
 		return
 	}
 	var runs []*process
-	lastFiring := make(map[string]Time) // of the scheduled starts, by chain: one does not know what waits in another
+	lastFiring := make(map[core.JobID]Time) // of the scheduled starts, by chain: one does not know what waits in another
 	for _, p := range w.processes {
-		if p.Job != j.Name {
+		if p.Job != j.ID {
 			continue
 		}
 		if before := w.ran[attempt(p.Run, p.Job, p.Attempt-1)]; before != nil && w.outcomes[before.Run].Result == core.Failed && !w.clocks {
@@ -123,17 +123,17 @@ func (w *world) checkSequence(j *job) {
 			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && !j.second && w.store == local && runs[n].seen < p.plan.order {
 				w.check(w.outcomes[runs[n].Run].Result != core.Failed, "started after a failure", p.Run)
 			}
-			firing := lastFiring[core.Name(p.Chain)]
+			firing := lastFiring[core.JobOf(p.Chain)]
 			if !j.step() && j.Concurrency != core.Allow && p.Firing < firing && w.repeats(p.Chain, firing) == 0 {
 				returned := w.claims(func(c claim) bool { return c.Run == p.Run && w.absent(c.Run, c.holder, suspectAfter) }) > 0
 				w.check(returned && (j.OnMissed == core.RunAll || j.Concurrency == core.Forbid), "not the oldest first", p.Run)
 			}
-			lastFiring[core.Name(p.Chain)] = p.Firing
+			lastFiring[core.JobOf(p.Chain)] = p.Firing
 		}
 		runs = append(runs, p)
 	}
 	if w.quiet && w.mixed && !j.step() && !j.OnlyIfLastSucceeded && j.MissedWithin == 0 {
-		w.check(slices.ContainsFunc(runs, func(p *process) bool { return p.plan.at > relief-60_000 && p.plan.at < relief }), "starved", j.Name)
+		w.check(slices.ContainsFunc(runs, func(p *process) bool { return p.plan.at > relief-60_000 && p.plan.at < relief }), "starved", j.ID)
 	}
 }
 

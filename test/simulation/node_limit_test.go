@@ -21,12 +21,12 @@ var cpu = core.NodeLimit("cpu")
 func (s jobSet) withNodeLimits() jobSet {
 	uses := []string{cpu}
 	return newJobSet(append(slices.Clone(s.chains),
-		periodic(8000, &job{Job: core.Job{Name: "heavy", Uses: uses, Retry: retry}, lasts: 900, fails: 3}),
-		periodic(8000, &job{Job: core.Job{Name: "heavy-forbid", Uses: uses, Concurrency: core.Forbid}, lasts: 900}),
+		periodic(8000, &job{Job: core.Job{ID: "heavy", Uses: uses, Retry: retry}, lasts: 900, fails: 3}),
+		periodic(8000, &job{Job: core.Job{ID: "heavy-forbid", Uses: uses, Concurrency: core.Forbid}, lasts: 900}),
 		periodic(8000,
-			&job{Job: core.Job{Name: "heavy-first", Uses: uses}, lasts: 500},
-			&job{Job: core.Job{Name: "heavy-shared", After: after("heavy-first"), Uses: []string{"some"}}, lasts: 100},
-			&job{Job: core.Job{Name: "heavy-last", After: after("heavy-shared"), Uses: uses}, lasts: 300}),
+			&job{Job: core.Job{ID: "heavy-first", Uses: uses}, lasts: 500},
+			&job{Job: core.Job{ID: "heavy-shared", After: after("heavy-first"), Uses: []string{"some"}}, lasts: 100},
+			&job{Job: core.Job{ID: "heavy-last", After: after("heavy-shared"), Uses: uses}, lasts: 300}),
 	))
 }
 

@@ -28,8 +28,8 @@ type node struct {
 	edition          int
 	missing          election.Lacks // the jobs that it can't start
 	loaded, reloaded Time
-	zone             Time               // how much later a local time is with its zone data
-	pauses           map[string][]pause // as far as they have reached it
+	zone             Time                   // how much later a local time is with its zone data
+	pauses           map[core.JobID][]pause // as far as they have reached it
 }
 
 // pause is a pause as one node knows it.
@@ -60,7 +60,7 @@ type agent struct {
 	gossip  *register.Node
 	roster  core.PresenceTracker
 	voter   voter // with the real election
-	roles   map[string]core.Role
+	roles   map[core.JobID]core.Role
 	leads   bool
 	lacks   election.Lacks // node.missing, as far as it has noticed
 	booted  Time
@@ -72,10 +72,10 @@ type agent struct {
 
 	outvoted, outageBegan Time
 	delayedAfter          map[string]Time // disk.delayed of the previous agent
-	fallbacks             map[string]core.Fallback
+	fallbacks             map[core.JobID]core.Fallback
 	memory                map[string][]byte // the states of the lane Alone
 
-	alternates map[string][]string // by job
+	alternates map[core.JobID][]string // by job
 	incomplete []publishedOutcome
 	merged     [machines]Time // when it last fetched the history of each node
 }
@@ -89,11 +89,11 @@ func (a *agent) alive() bool { return a.node.agent == a }
 
 func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
 
-func (a *agent) Role(key, job string) core.Role {
+func (a *agent) Role(key string, job core.JobID) core.Role {
 	switch {
 	case core.LaneOf(key) == core.Alone:
 		return core.Owner
-	case a.fallbacks[key].Active():
+	case a.fallbacks[core.JobID(key)].Active():
 		return core.Bystander
 	}
 	return a.roles[job]
@@ -155,7 +155,7 @@ func (n *node) boot() {
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, lacks: n.missing, planned: make(map[string]plan), watched: make(map[string]int),
-		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte), delayedAfter: n.disk.delayed,
+		fallbacks: make(map[core.JobID]core.Fallback), memory: make(map[string][]byte), delayedAfter: n.disk.delayed,
 		roster: core.PresenceTracker{SuspectAfter: suspectAfter, SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
 	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())

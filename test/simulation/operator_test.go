@@ -16,32 +16,32 @@ func (w *world) operate() {
 	past := every(c.periods[n.edition]).Prev(n.now() - w.upTo(30_000))
 	switch action := w.rand.IntN(16); {
 	case action < 2:
-		w.pause(j.Name)
+		w.pause(j.ID)
 	case action == 2 && (w.mixed || w.oneIn(3)), action >= 12 && w.regroups && w.oneIn(2):
 		w.reload()
 	case j.Approval:
-		n.submit(core.Request{Action: core.Approve, Job: j.Name, Firing: past, Again: true})
+		n.submit(core.Request{Action: core.Approve, Job: j.ID, Firing: past, Again: true})
 	case j.second || j.pinned:
 	case action == 3 && j.Retry.Maximum > 0:
-		n.submit(core.Request{Action: core.CancelRetries, Job: j.Name})
+		n.submit(core.Request{Action: core.CancelRetries, Job: j.ID})
 	case action < 6 && j.step():
-		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past})
+		n.submit(core.Request{Action: core.Backfill, Job: j.ID, Firing: past})
 	case action < 7:
-		n.submit(core.Request{Action: core.StartJob, Job: j.Name})
+		n.submit(core.Request{Action: core.StartJob, Job: j.ID})
 	case action < 13:
 		for range 2 { // two people have the same idea
-			w.member().submit(core.Request{Action: core.Backfill, Job: c.key(), Firing: past, Again: w.oneIn(8)})
+			w.member().submit(core.Request{Action: core.Backfill, Job: c.id(), Firing: past, Again: w.oneIn(8)})
 		}
 	case len(c.jobs) > 1 && !j.step():
 		for _, first := range c.jobs { // the request for one of them may never arrive
 			if !first.step() && !w.oneIn(4) {
-				w.member().submit(core.Request{Action: core.StartRound, Job: first.Name, Firing: w.time - w.time%1000 - 999})
+				w.member().submit(core.Request{Action: core.StartRound, Job: first.ID, Firing: w.time - w.time%1000 - 999})
 			}
 		}
 	case len(c.jobs) > 1:
-		q := core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true}
-		if j.Name == "left" {
-			q.With = []string{"right", "left"}[:action%3]
+		q := core.Request{Action: core.Backfill, Job: j.ID, Firing: past, Again: true}
+		if j.ID == "left" {
+			q.With = []core.JobID{"right", "left"}[:action%3]
 		}
 		n.submit(q)
 	}
@@ -82,10 +82,10 @@ func (n *node) submit(q core.Request) {
 	a := n.agent
 	q.ID, q.Chain, q.At = uint64(n.next()), n.keyOf(n.chainOf[q.Job]), n.now()
 	if c := n.chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
-		q.Ended = make(map[string]core.Result)
+		q.Ended = make(map[core.JobID]core.Result)
 		for _, j := range c.jobs {
-			if q.Ended[j.Name] = core.Missed; n.succeeded(j.Name, q.Firing) {
-				q.Ended[j.Name] = core.Succeeded
+			if q.Ended[j.ID] = core.Missed; n.succeeded(j.ID, q.Firing) {
+				q.Ended[j.ID] = core.Succeeded
 			}
 		}
 		n.describeValues(&q)
@@ -97,7 +97,7 @@ func (n *node) submit(q core.Request) {
 }
 
 // pause pauses a job for some seconds. Its start and its end reach each node late.
-func (w *world) pause(job string) {
+func (w *world) pause(job core.JobID) {
 	const late = 3000
 	span := core.Span{First: w.time, Last: w.time + w.upTo(8000)}
 	w.addToTrace("pause", job, span)

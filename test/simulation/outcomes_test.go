@@ -32,7 +32,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 		if w.jobs[o.Job].preferLeader || w.isSpoiled(o.Job) {
 			continue
 		}
-		w.check(!w.isSpoiled(o.Chain), "outcome from a forged state", o)
+		w.check(!w.isSpoiled(core.JobID(o.Chain)), "outcome from a forged state", o)
 		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
 		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
 		w.each(o, func(run core.Run) {
@@ -113,7 +113,7 @@ func (w *world) finish() {
 	}
 	for i := range w.chains {
 		c := &w.chains[i]
-		if w.isSpoiled(c.key()) {
+		if w.isSpoiled(c.id()) {
 			continue
 		}
 		for _, j := range c.jobs {
@@ -166,8 +166,8 @@ func (w *world) checkRegrouped(c *chain, firing Time) {
 		return
 	}
 	for _, j := range c.jobs {
-		in := func(key string) bool { return w.delivered[core.Run{Chain: key, Job: j.Name, Firing: firing}] }
-		w.check(j.step() || j.second || in(c.key()) || in(renamed+c.key()), "no outcome", []any{j.Name, firing})
+		in := func(key string) bool { return w.delivered[core.Run{Chain: key, Job: j.ID, Firing: firing}] }
+		w.check(j.step() || j.second || in(c.key()) || in(renamed+c.key()), "no outcome", []any{j.ID, firing})
 	}
 }
 
@@ -175,15 +175,15 @@ func (w *world) checkRegrouped(c *chain, firing Time) {
 func (w *world) checkRound(c *chain, round core.Run) {
 	strict := round.Firing >= calmFrom || w.quiet && !w.rolling && !w.mixed && round.Firing > faultsFrom
 	// What was decided while all clocks were ahead stays decided; it lies after the end of the run.
-	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.Name, 1)] != nil })
+	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.ID, 1)] != nil })
 	for _, j := range c.jobs {
-		first := attempt(round, j.Name, 1)
+		first := attempt(round, j.ID, 1)
 		if j.second && (w.latest == 0 || round.Firing < calmFrom || w.fenced(round, 0)) || j.step() && (!began || w.fenced(round, 0)) {
 			continue
 		}
 		// After a lost state, a firing gets no outcome if the history has its run.
-		hasRecord := w.records && w.fenced(round, 0) && w.hasRun(j.Name, round.Firing)
-		w.check(w.delivered[attempt(round, j.Name, 0)] || hasRecord, "no outcome", first)
+		hasRecord := w.records && w.fenced(round, 0) && w.hasRun(j.ID, round.Firing)
+		w.check(w.delivered[attempt(round, j.ID, 0)] || hasRecord, "no outcome", first)
 		if !strict {
 			continue
 		}
@@ -201,6 +201,6 @@ func (w *world) checkRound(c *chain, round core.Run) {
 	}
 }
 
-func (w *world) hasRun(job string, firing Time) bool {
+func (w *world) hasRun(job core.JobID, firing Time) bool {
 	return slices.ContainsFunc(w.processes, func(p *process) bool { return p.Job == job && p.Firing == firing })
 }

@@ -25,18 +25,18 @@ func (s jobSet) withPools(tagged bool) jobSet {
 	moves := retry
 	moves.Elsewhere = true
 	pools := []chain{
-		periodic(2000, &job{Job: core.Job{Name: "pool-all", OnMissed: core.RunAll}, lasts: 100, spreads: true}),
-		periodic(10_000, &job{Job: core.Job{Name: "pool-retry", Retry: moves}, lasts: 100, fails: 3, spreads: true}),
-		periodic(10_000, &job{Job: core.Job{Name: "leader-retry", Retry: moves}, lasts: 100, fails: 3}),
-		periodic(4000, &job{Job: core.Job{Name: "pool-forbid", Concurrency: core.Forbid, Retry: moves}, lasts: 700, fails: 3, spreads: true}),
+		periodic(2000, &job{Job: core.Job{ID: "pool-all", OnMissed: core.RunAll}, lasts: 100, spreads: true}),
+		periodic(10_000, &job{Job: core.Job{ID: "pool-retry", Retry: moves}, lasts: 100, fails: 3, spreads: true}),
+		periodic(10_000, &job{Job: core.Job{ID: "leader-retry", Retry: moves}, lasts: 100, fails: 3}),
+		periodic(4000, &job{Job: core.Job{ID: "pool-forbid", Concurrency: core.Forbid, Retry: moves}, lasts: 700, fails: 3, spreads: true}),
 		periodic(10_000,
-			&job{Job: core.Job{Name: "pool-build", Retry: moves}, lasts: 100, fails: 4, spreads: true},
-			&job{Job: core.Job{Name: "pool-send", After: after("pool-build"), Retry: moves}, lasts: 100, fails: 3, spreads: true}),
+			&job{Job: core.Job{ID: "pool-build", Retry: moves}, lasts: 100, fails: 4, spreads: true},
+			&job{Job: core.Job{ID: "pool-send", After: after("pool-build"), Retry: moves}, lasts: 100, fails: 3, spreads: true}),
 	}
 	for i := range pools {
 		pools[i].tagged = tagged
 	}
-	limited := periodic(15_000, &job{Job: core.Job{Name: "pool-slot", Uses: []string{"one"}, Retry: moves}, lasts: 100, fails: 3, spreads: true})
+	limited := periodic(15_000, &job{Job: core.Job{ID: "pool-slot", Uses: []string{"one"}, Retry: moves}, lasts: 100, fails: 3, spreads: true})
 	return newJobSet(append(slices.Concat(s.chains, pools), limited))
 }
 
@@ -59,12 +59,12 @@ func (w *world) cutOffForGood() {
 }
 
 // poolOf returns the view of the nodes that share a job.
-func (a *agent) poolOf(view *election.View, job string) *election.View {
+func (a *agent) poolOf(view *election.View, job core.JobID) *election.View {
 	var nodes election.Selector
 	if a.isTagged(job) {
 		nodes = election.Selector{workerTag}
 	}
-	return view.Pool(a.chainOf[job].key(), job, nodes)
+	return view.Pool(a.chainOf[job].key(), string(job), nodes)
 }
 
 // leaseView returns the view of a node that reaches the store, and sees the heartbeats of the given nodes.
@@ -80,19 +80,19 @@ func (a *agent) leaseView(heard []*node) *election.View {
 }
 
 // addPoolRoles replaces the roles of the jobs that are spread, and finds the alternates. The view may be nil.
-func (a *agent) addPoolRoles(view *election.View, roles map[string]core.Role) {
-	alternates := make(map[string][]string)
+func (a *agent) addPoolRoles(view *election.View, roles map[core.JobID]core.Role) {
+	alternates := make(map[core.JobID][]string)
 	for name, j := range a.jobs {
 		if view == nil || !j.spreads && !j.Retry.Elsewhere {
 			continue
 		}
 		pool := a.poolOf(view, name)
-		alternates[name] = pool.Alternates(name)
+		alternates[name] = pool.Alternates(string(name))
 		if !j.spreads {
 			continue
 		}
 		delete(roles, name)
-		if election.Decide(election.Leader, true, pool, name).Action == election.Run {
+		if election.Decide(election.Leader, true, pool, string(name)).Action == election.Run {
 			roles[name] = core.Owner
 		}
 	}
@@ -102,7 +102,7 @@ func (a *agent) addPoolRoles(view *election.View, roles map[string]core.Role) {
 	}
 }
 
-func (a *agent) Alternates(job string) core.Alternates {
+func (a *agent) Alternates(job core.JobID) core.Alternates {
 	return core.Alternates{Nodes: a.alternates[job], Self: a.name}
 }
 

@@ -48,7 +48,7 @@ func (w *world) drawLacks() {
 	lacks := []election.Lacks{{}, {}}
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
 		if w.jobs[name].pinned {
-			pick(w, lacks...)[name] = "its account is missing"
+			pick(w, lacks...)[string(name)] = "its account is missing"
 		}
 	}
 	for i, n := range w.lastTwo() {

@@ -64,10 +64,10 @@ func (a *agent) pullReleases(from *node) {
 	}
 }
 
-func (a *agent) touchStatesOf(job string) {
+func (a *agent) touchStatesOf(job core.JobID) {
 	key := a.keyOf(a.chainOf[job])
 	a.loop.Touch(key)
-	a.loop.Touch(core.Alone.Key(key))
+	a.loop.Touch(core.Alone.Key(core.JobID(key)))
 }
 
 // loseRecords is for a node that has lost its disk.
@@ -79,7 +79,7 @@ func (n *node) loseRecords() {
 	}
 }
 
-func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
+func (a *agent) Facts(_ core.Lane, job core.JobID) (facts core.JobFacts) {
 	for _, p := range a.pauses[job] {
 		facts.Pauses = append(facts.Pauses, p.Span)
 	}

@@ -25,7 +25,7 @@ type stored struct {
 func (a *agent) update(all []string) {
 	var keys []string
 	for _, key := range all {
-		a.check(!a.isConfined() || a.isTagged(key), "a confined worker needs another state", key)
+		a.check(!a.isConfined() || a.isTagged(core.JobID(key)), "a confined worker needs another state", key)
 		if core.LaneOf(key) == core.Alone {
 			a.updateAlone(key)
 		} else {

@@ -20,9 +20,9 @@ var valueScenarios = []scenario{
 func (s jobSet) withPipeline() jobSet {
 	polls := core.Retry{Maximum: 3, InitialDelay: 400, MaximumDelay: 400, Multiplier: 1, Interrupted: true, Polls: true}
 	return newJobSet(append(slices.Clone(s.chains), periodic(4000,
-		&job{Job: core.Job{Name: "await", Retry: polls, IsSource: true}, lasts: 400, fails: 2},
-		&job{Job: core.Job{Name: "load", After: after("await"), Retry: retry, Sources: after("await"), IsSource: true}, lasts: 200, fails: 3, pinned: true},
-		&job{Job: core.Job{Name: "announce", After: after("load"), Sources: after("await", "load")}, lasts: 50, fails: 4},
+		&job{Job: core.Job{ID: "await", Retry: polls, IsSource: true}, lasts: 400, fails: 2},
+		&job{Job: core.Job{ID: "load", After: after("await"), Retry: retry, Sources: after("await"), IsSource: true}, lasts: 200, fails: 3, pinned: true},
+		&job{Job: core.Job{ID: "announce", After: after("load"), Sources: after("await", "load")}, lasts: 50, fails: 4},
 	)))
 }
 
@@ -33,31 +33,31 @@ func (w *world) retryPipeline() {
 	}
 	c, n := w.chainOf["await"], w.member()
 	round := every(c.periods[0]).Prev(n.now() - w.upTo(12_000))
-	n.submit(core.Request{Action: core.Backfill, Job: c.jobs[w.rand.IntN(len(c.jobs))].Name, Firing: round, Again: true})
+	n.submit(core.Request{Action: core.Backfill, Job: c.jobs[w.rand.IntN(len(c.jobs))].ID, Firing: round, Again: true})
 	w.after(w.upTo(2000), nil, w.retryPipeline)
 }
 
 // describeValues completes a request with the results of the sources, as far as this node has their records.
 func (n *node) describeValues(q *core.Request) {
 	q.Sources = n.jobs[q.Job].Sources
-	q.EndedRequestedAt = make(map[string]Time)
+	q.EndedRequestedAt = make(map[core.JobID]Time)
 	var repeated Time // A repeat voids the earlier results of the steps after it.
 	for _, j := range n.chainOf[q.Job].jobs {
 		if !j.IsSource {
 			continue
 		}
-		q.Ended[j.Name] = core.Missed
+		q.Ended[j.ID] = core.Missed
 		for _, p := range n.processes {
-			isKnown := p.Job == j.Name && p.Firing == q.Firing && p.arrived[n.index].end != 0
+			isKnown := p.Job == j.ID && p.Firing == q.Firing && p.arrived[n.index].end != 0
 			if isKnown && p.RequestedAt >= repeated {
-				q.Ended[j.Name], q.EndedRequestedAt[j.Name], repeated = p.result, p.RequestedAt, p.RequestedAt
+				q.Ended[j.ID], q.EndedRequestedAt[j.ID], repeated = p.result, p.RequestedAt, p.RequestedAt
 			}
 		}
 	}
 }
 
 // lastAttempt returns the process of a job that was granted last in a round, or nil.
-func (w *world) lastAttempt(job string, firing Time) (last *process) {
+func (w *world) lastAttempt(job core.JobID, firing Time) (last *process) {
 	for _, p := range w.processes {
 		if p.Job == job && p.Firing == firing && (last == nil || p.Token > last.Token) {
 			last = p
@@ -107,7 +107,7 @@ func (w *world) wasReopenedWithout(e core.Start, source core.Source, earlier *pr
 	return false
 }
 
-func recordID(p *process) string { return p.Job + " " + strconv.FormatUint(p.Token, 10) }
+func recordID(p *process) string { return string(p.Job) + " " + strconv.FormatUint(p.Token, 10) }
 
 // finishPolls checks that polling never ends in silence. A poll whose record announces another poll is not reported, so
 // the next poll needs an outcome, unless a repeat of the round has taken its place or the poll was reported as lost.

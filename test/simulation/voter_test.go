@@ -24,7 +24,7 @@ func (a *agent) self() election.Self {
 }
 
 // electedRoles computes the agent's view, sends its report to its peers, and returns the roles that follow.
-func (a *agent) electedRoles() map[string]core.Role {
+func (a *agent) electedRoles() map[core.JobID]core.Role {
 	if a.leads = false; !a.lists(a.node) {
 		return nil
 	}
@@ -58,17 +58,17 @@ func (a *agent) electedRoles() map[string]core.Role {
 	}
 
 	a.leads = election.Decide(election.Leader, true, view, "").Action == election.Run
-	roles := make(map[string]core.Role)
+	roles := make(map[core.JobID]core.Role)
 	for name, j := range a.jobs {
 		among := view
 		if j.pinned {
-			among = view.For(name, a.pinnedNodes())
+			among = view.For(string(name), a.pinnedNodes())
 		}
 		tagged := a.isTagged(name)
 		if tagged {
-			among = view.For(name, election.Selector{workerTag})
+			among = view.For(string(name), election.Selector{workerTag})
 		}
-		if d := election.Decide(election.Leader, true, among, name); d.Action == election.Run {
+		if d := election.Decide(election.Leader, true, among, string(name)); d.Action == election.Run {
 			a.check(j.pinned || tagged || !state.Worker, "a worker owns a job that does not name it", name)
 			roles[name] = core.Owner
 		} else if d.Code == election.CodeNoNode && a.leads {

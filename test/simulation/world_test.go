@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"strconv"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // A run has a start without faults, then faults, then time to settle, then a calm phase.
@@ -54,8 +56,8 @@ type world struct {
 	trace  hash.Hash64
 
 	nodes  []*node
-	shared map[string]stored     // the values of the shared store
-	recent map[string][]*process // the runs in the history, by job
+	shared map[string]stored         // the values of the shared store
+	recent map[core.JobID][]*process // the runs in the history, by job
 	cut    [machines + 1][machines + 1]bool
 	loss   int  // percent of the messages
 	lag    Time // of each message between two nodes
@@ -76,7 +78,7 @@ var verbose = os.Getenv("YACRON2_SIM_TRACE") != ""
 
 func simulate(s scenario, seed uint64) *world {
 	w := &world{scenario: s, checker: newChecker(), rand: rand.New(rand.NewPCG(seed, 1)), time: begin, rival: -1,
-		trace: fnv.New64a(), shared: make(map[string]stored), recent: make(map[string][]*process), byRunID: make(map[string]*process)}
+		trace: fnv.New64a(), shared: make(map[string]stored), recent: make(map[core.JobID][]*process), byRunID: make(map[string]*process)}
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
@@ -100,7 +102,7 @@ func simulate(s scenario, seed uint64) *world {
 	}
 	var members []string
 	for i := range machines {
-		n := &node{world: w, index: i, name: strconv.Itoa(i), offset: w.upTo(skew - 20), pauses: make(map[string][]pause)}
+		n := &node{world: w, index: i, name: strconv.Itoa(i), offset: w.upTo(skew - 20), pauses: make(map[core.JobID][]pause)}
 		if w.nodes = append(w.nodes, n); i < s.size {
 			members = append(members, n.name)
 		}

@@ -112,7 +112,7 @@ func (in *inquiry) sum(jobs []string, tasks []*task) []api.JobAudit {
 	}
 	return lists.Map(jobs, func(job string) api.JobAudit {
 		var pruned api.JobAudit
-		from, to := timing.Later(in.period.From, in.coverage.Began), timing.Earlier(in.coverage.Since(job), in.period.To.Add(-1))
+		from, to := timing.Later(in.period.From, in.coverage.Began), timing.Earlier(in.completeSince(in.coverage, job), in.period.To.Add(-1))
 		if from.Before(to) {
 			pruned.NotJudged = []api.AuditPeriod{{From: api.At(from), To: api.At(to), Reason: "records of that time are pruned"}}
 		}
@@ -174,7 +174,7 @@ const others = "\x00"
 
 func (in *inquiry) audit(ctx context.Context, part audit.Part, progress *scheduler.Progress) api.JobAudit {
 	job := part.Job
-	period, complete := in.period, in.coverage.Since(job)
+	period, complete := in.period, in.completeSince(in.coverage, job)
 	period.From, period.To = timing.Later(period.From, complete.Add(1)), period.To.Add(-1)
 	judge := func(d depth) api.JobAudit {
 		return in.timeline.Audit(part, audit.Evidence{
@@ -193,14 +193,19 @@ func (in *inquiry) audit(ctx context.Context, part audit.Part, progress *schedul
 	}
 	if out.Unaccounted > 0 { // they may have been pruned meanwhile
 		coverage, err := in.Archive.Coverage()
-		pruned := func(f api.AuditFinding) bool { return !f.First.After(coverage.Since(job)) }
+		pruned := func(f api.AuditFinding) bool { return !f.First.After(in.completeSince(coverage, job)) }
 		in.err = cmp.Or(in.err, err)
-		if coverage.Since(job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
+		if in.completeSince(coverage, job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
 			in.coverage = coverage
 			return in.audit(ctx, part, progress)
 		}
 	}
 	return out
+}
+
+// completeSince returns the time after which the archive has all records of a job, under all its names.
+func (in *inquiry) completeSince(coverage archive.Coverage, job string) time.Time {
+	return slices.MaxFunc(lists.Map(in.allNames(job), coverage.Since), time.Time.Compare)
 }
 
 // gapsOf returns the gaps in the records of a job on a node, or with "" on any node.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -36,7 +37,7 @@ func (in *inquiry) findSources() {
 	in.sources = make(map[string]map[string]*source)
 	preload := func(r *history.Run) {
 		s := in.source(r.Job, r.Node)
-		s.preloaded = append(s.preloaded, audit.RunRecord(r))
+		s.preloaded = append(s.preloaded, in.recordOf(history.Record{Run: r}))
 	}
 	for _, r := range in.History.ClusterStarted() { // first, so that a run that ends now is in one of the lists
 		preload(&r)
@@ -65,7 +66,7 @@ func (in *inquiry) source(job, node string) *source {
 
 // sourceOf combines the sources that the audit of a part needs.
 func (in *inquiry) sourceOf(part audit.Part) (all source) {
-	for _, job := range part.Jobs() {
+	for _, job := range in.allNames(part.Jobs()...) {
 		nodes := part.Nodes()
 		if len(nodes) == 0 {
 			nodes = slices.Collect(maps.Keys(in.sources[job]))
@@ -80,13 +81,23 @@ func (in *inquiry) sourceOf(part audit.Part) (all source) {
 	return all
 }
 
+// allNames returns the present and former names of some jobs.
+func (in *inquiry) allNames(jobs ...string) []string {
+	all := slices.Clone(jobs)
+	for _, job := range jobs {
+		all = append(all, in.History.Names().Former(job)...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // records yields the records of a part, as audit.Evidence describes. Some may be listed twice.
 func (in *inquiry) records(ctx context.Context, part audit.Part, d depth) iter.Seq[audit.Record] {
 	return func(yield func(audit.Record) bool) {
 		s := in.sourceOf(part)
 		following, err := in.Archive.Following(s.archived, in.period.To, func(r history.Record) bool { return in.endsSearch(r, d) })
 		in.err = cmp.Or(in.err, err)
-		for _, r := range append(s.preloaded, lists.Map(following, recordOf)...) {
+		for _, r := range append(s.preloaded, lists.Map(following, in.recordOf)...) {
 			if !yield(r) {
 				return
 			}
@@ -96,7 +107,7 @@ func (in *inquiry) records(ctx context.Context, part audit.Part, d depth) iter.S
 				return
 			}
 			in.meter.records.Add(1)
-			record := recordOf(r)
+			record := in.recordOf(r)
 			record.Filed = r.Time()
 			if !yield(record) {
 				return
@@ -113,6 +124,15 @@ func (in *inquiry) endsSearch(r history.Record, d depth) bool {
 	record := recordOf(r)
 	scheduledLater := record.RepeatedAt.IsZero() && !record.First.Before(in.period.To)
 	return scheduledLater || record.Manual
+}
+
+// recordOf returns a record with the present name of its job.
+func (in *inquiry) recordOf(r history.Record) audit.Record {
+	record := recordOf(r)
+	if names := in.History.Names(); !names.IsEmpty() {
+		record.Job = names.Present(record.Job, core.TimeOf(r.Time()))
+	}
+	return record
 }
 
 func recordOf(r history.Record) audit.Record {

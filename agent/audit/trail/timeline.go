@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
@@ -41,7 +42,27 @@ func (s *Schedules) timeline(period audit.Period, isSingle bool) (_ *audit.Timel
 	if isSingle {
 		audit.JoinFormerNames(loads)
 	}
-	return audit.NewTimeline(append(loads, removals...), sets.take, period.To, now), now, nil
+	take := sets.take
+	if names := s.History.Names(); !names.IsEmpty() {
+		take = withPresentNames(take, names, loads)
+	}
+	return audit.NewTimeline(append(loads, removals...), take, period.To, now), now, nil
+}
+
+// setReader returns the schedule set with an ID, and whether it is known.
+type setReader = func(id string) (audit.ScheduleSet, bool)
+
+// withPresentNames renames the jobs in the sets that some loads refer to. The loads are newest first.
+func withPresentNames(read setReader, names core.Names, loads []audit.ConfigLoad) setReader {
+	firstLoaded := make(map[string]core.Time)
+	for _, l := range loads {
+		firstLoaded[l.SetID] = core.TimeOf(l.At)
+	}
+	return func(id string) (audit.ScheduleSet, bool) {
+		set, ok := read(id)
+		set.Rename(func(job string) string { return names.Present(job, firstLoaded[id]) })
+		return set, ok
+	}
 }
 
 // loadsSince returns the configuration loads of all nodes after a time, and those that say what each node had at that

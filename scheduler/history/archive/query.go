@@ -20,8 +20,8 @@ var ErrCursor = errors.New("invalid cursor")
 
 // Query selects records. A field with its zero value does not restrict the selection.
 type Query struct {
-	Job     string                // a pattern, see history.Match
-	Allow   func(job string) bool // narrows Job
+	Job     string                // a pattern, see history.Match; it selects a renamed job by its present name too
+	Allow   func(job string) bool // narrows Job by the present names
 	Node    string
 	Status  []string  // see history.Record.Status
 	Trigger []string  // missed firings have no trigger
@@ -37,25 +37,23 @@ type Query struct {
 	Shared func(job string) bool
 	// OnOmitted is called for each record that is not counted because of Shared. It may be nil.
 	OnOmitted func(job string)
+
+	// RenamedOnHosts maps the former names of other hosts' own jobs to their present names.
+	RenamedOnHosts map[history.HostJob]string
+
+	recent *history.DB // resolves the other names; see Archive.prepare
 }
 
 // counts reports whether a run or a missed firing is counted; see Shared. If not, it calls OnOmitted.
 func (q *Query) counts(r history.Record) bool {
-	if !isOfHostJob(r) || q.Node != "" {
+	if !r.IsOfHostJob() || q.Node != "" {
 		return true
 	}
-	omitted := q.Shared != nil && q.Shared(r.Job())
+	omitted := q.Shared != nil && q.Shared(q.jobOf(r))
 	if omitted && q.OnOmitted != nil {
-		q.OnOmitted(r.Job())
+		q.OnOmitted(q.jobOf(r))
 	}
 	return !omitted
-}
-
-func isOfHostJob(r history.Record) bool {
-	if r.Run != nil {
-		return r.Run.HostJob
-	}
-	return r.Missed != nil && r.Missed.HostJob
 }
 
 // SelectsJob reports whether the query is about a job.
@@ -97,6 +95,7 @@ func (q *Query) end() position {
 // Page returns up to limit records, newest first. limit must be at least 1. Pass "" as the cursor for the first page,
 // and the returned next for each following page. next is "" after the last page.
 func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Record, next string, err error) {
+	a.prepare(&q)
 	below := q.end()
 	if cursor != "" {
 		data, err := hex.DecodeString(cursor)
@@ -117,7 +116,7 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 	err = a.read(func(t *txn) error {
 		for h := range t.scan(&q, below) {
 			r, ok := t.load(h.number())
-			if !ok || q.selectsStatus(r.Status()) && !p.add(r.Record) {
+			if !ok || q.selectsRecord(r.Record) && !p.add(r.Record) {
 				break
 			}
 		}
@@ -181,9 +180,10 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 		history.Record
 		position position
 	}
+	a.prepare(q)
 	var found []placed
 	for _, r := range a.cfg.Recent.Records() {
-		if !q.selectsKind(seriesOf(r)) || !q.selectsStatus(r.Status()) || r.Time().Before(q.From) || !q.SelectsJob(r.Job()) {
+		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.selectsRecord(r) {
 			continue
 		}
 		if p := positionOf(r); comparePositions(p, below) < 0 && !a.isDuplicate(r) {
@@ -217,8 +217,17 @@ func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run
 	return nil
 }
 
-// Run returns the record of an ended run, if the file has it.
-func (a *Archive) Run(job, id string) (run history.Run, found bool) {
+// Run returns the record of an ended run of a job under any of its names, if the file has it.
+func (a *Archive) Run(job, id string) (history.Run, bool) {
+	for _, name := range append([]string{job}, a.cfg.Recent.Names().Former(job)...) {
+		if run, found := a.runNamed(name, id); found {
+			return run, a.cfg.Recent.JobOf(history.Record{Run: &run}) == job
+		}
+	}
+	return history.Run{}, false
+}
+
+func (a *Archive) runNamed(job, id string) (run history.Run, found bool) {
 	if !a.hasFile() {
 		return run, false
 	}
@@ -273,7 +282,7 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 			s.Total += took
 		}
 	}
-	if !a.hasFile() || q.Shared != nil {
+	if a.prepare(&q); !a.hasFile() || q.Shared != nil || q.hasRenames() {
 		return sums, a.eachSample(q, func(s sample) { add(s.at, s.head.Status(), s.amount) })
 	}
 	return sums, a.read(func(t *txn) error {

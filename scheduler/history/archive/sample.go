@@ -10,6 +10,7 @@ import (
 type sample struct {
 	// head is the newest selected record of the sample's series, so it has the same job, node and status.
 	head   history.Record
+	job    string    // the present name
 	at     time.Time // see history.Record.Time
 	amount int64     // see amountOf
 }
@@ -32,10 +33,11 @@ func (s sample) duration() (time.Duration, bool) {
 
 // eachSample visits the records of a query, newest first. It decodes only one record of most series.
 func (a *Archive) eachSample(q Query, visit func(sample)) error {
+	a.prepare(&q)
 	if !a.hasFile() {
 		for _, r := range a.recent(&q, q.end()) {
 			if q.counts(r) {
-				visit(sample{head: r, at: r.Time(), amount: amountOf(r)})
+				visit(sample{head: r, job: q.jobOf(r), at: r.Time(), amount: amountOf(r)})
 			}
 		}
 		return nil
@@ -56,13 +58,15 @@ func (t *txn) eachSample(q *Query, visit func(sample)) {
 				return // the transaction has the error
 			}
 			head = nil
-			if q.selectsStatus(loaded.Status()) && q.counts(loaded.Record) {
+			if q.selectsRecord(loaded.Record) && q.counts(loaded.Record) {
 				head = &loaded.Record
 			}
-			heads[h.series()] = head
+			if !q.isSharedName(loaded.Job()) {
+				heads[h.series()] = head
+			}
 		}
 		if head != nil {
-			visit(sample{head: *head, at: h.position.time(), amount: h.amount()})
+			visit(sample{head: *head, job: q.jobOf(*head), at: h.position.time(), amount: h.amount()})
 		}
 	}
 }
@@ -75,6 +79,7 @@ func (a *Archive) LongestSuccess(job, node string, from time.Time) (longest time
 	}
 	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(history.Success)}, From: from}
 	q.Shared = q.Allow
+	a.prepare(&q)
 	_ = a.file.view(func(t *txn) error {
 		t.eachSample(&q, func(s sample) { longest = max(longest, time.Duration(s.amount)*time.Microsecond) })
 		return nil

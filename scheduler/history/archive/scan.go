@@ -21,7 +21,11 @@ type selection map[seriesID]string
 func (t *txn) selected(q *Query, scope string) selection {
 	prefix := scope
 	found := make(selection)
+	var former map[string]bool
 	if scope == ofJob {
+		former = q.formerNames()
+	}
+	if scope == ofJob && len(former) == 0 {
 		literal, _, pattern := strings.Cut(q.Job, "*")
 		prefix += literal
 		if !pattern && literal != "" {
@@ -37,7 +41,7 @@ func (t *txn) selected(q *Query, scope string) selection {
 		end := bytes.IndexByte(key, 0)
 		if !bytes.Equal(job, key[:end]) {
 			job = key[:end]
-			selected = scope == ofAll || q.SelectsJob(string(key[1:end]))
+			selected = scope == ofAll || former[string(key[1:end])] || q.SelectsJob(string(key[1:end]))
 		}
 		if !selected {
 			continue

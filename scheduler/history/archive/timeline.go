@@ -28,7 +28,7 @@ func (a *Archive) Timeline(q Query, gap time.Duration) ([]Lane, error) {
 	var drafts []*laneDraft
 	byJob := make(map[string]*laneDraft)
 	err := a.eachSample(q, func(s sample) {
-		job := s.head.Job()
+		job := s.job
 		if byJob[job] == nil {
 			byJob[job] = &laneDraft{job: job, spans: make(map[string][]Span)}
 			drafts = append(drafts, byJob[job])

@@ -18,15 +18,17 @@ type Total struct {
 	Newest      *history.Run // nil if all firings were missed
 }
 
-// Totals summarizes the records of a query in groups, sorted by descending median duration. groupOf is
-// history.Record.Job or history.Record.Node. Polls do not count.
-func (a *Archive) Totals(q Query, groupOf func(history.Record) string) ([]Total, error) {
+// Totals summarizes the records of a query for each job or node, sorted by descending median duration. Polls do not count.
+func (a *Archive) Totals(q Query, byNode bool) ([]Total, error) {
 	tallies := make(map[string]*tally)
 	err := a.eachSample(q, func(s sample) {
 		if s.head.Status() == string(history.NotYet) {
 			return
 		}
-		name := groupOf(s.head)
+		name := s.job
+		if byNode {
+			name = s.head.Node()
+		}
 		if tallies[name] == nil {
 			tallies[name] = &tally{count: make(map[string]int64)}
 		}

@@ -37,28 +37,28 @@ func TestTotals(t *testing.T) {
 		annotation("action", "slow", 7, false),
 	)
 	for name, tt := range map[string]struct {
-		query   Query
-		groupOf func(history.Record) string
-		want    []string
+		query  Query
+		byNode bool
+		want   []string
 	}{
-		"by job": {Query{}, history.Record.Job, []string{
+		"by job": {Query{}, false, []string{
 			"slow map[cancelled:1 success:2] 15m0s 20m0s, newest 00:06",
 			"spiky map[failure:1 success:2] 2m0s 50m0s, newest 00:03",
 			"idle map[missed:3] 0s 0s",
 		}},
-		"by node": {Query{Job: "spiky"}, history.Record.Node, []string{
+		"by node": {Query{Job: "spiky"}, true, []string{
 			"node-b map[failure:1] 50m0s 50m0s, newest 00:02",
 			"node-a map[success:2] 1m30s 2m0s, newest 00:03",
 		}},
-		"a period": {Query{From: minute(3), To: minute(5)}, history.Record.Job, []string{
+		"a period": {Query{From: minute(3), To: minute(5)}, false, []string{
 			"slow map[success:1] 10m0s 10m0s, newest 00:04",
 			"spiky map[success:1] 2m0s 2m0s, newest 00:03",
 		}},
-		"no match": {Query{Node: "node-c"}, history.Record.Job, nil},
+		"no match": {Query{Node: "node-c"}, false, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []string
-			for _, total := range must(a.Totals(tt.query, tt.groupOf)) {
+			for _, total := range must(a.Totals(tt.query, tt.byNode)) {
 				text := fmt.Sprint(total.Name, " ", total.Count, total.Median, total.Max)
 				if total.Newest != nil {
 					text += ", newest " + total.Newest.Firing.Format("15:04")
@@ -87,7 +87,7 @@ func TestLostPollIsAPoll(t *testing.T) {
 	}
 
 	onlyTheRun := map[string]int64{"lost": 1}
-	assert.Equal(t, onlyTheRun, must(a.Totals(Query{}, history.Record.Job))[0].Count, "totals")
+	assert.Equal(t, onlyTheRun, must(a.Totals(Query{}, false))[0].Count, "totals")
 	assert.Equal(t, onlyTheRun, must(a.Summary(Query{From: minute(0)}, time.Hour, 1))[0].Count, "summary")
 }
 
@@ -154,7 +154,7 @@ func TestHostJobIsNotCountedUnderASharedJob(t *testing.T) {
 		with(lasted("backup", "web", 2, 50, history.Success), func(r *history.Run) { r.HostJob = true }))
 	for node, want := range map[string]time.Duration{"": time.Minute, "web": 50 * time.Minute} {
 		q := Query{Node: node, From: epoch, Shared: func(string) bool { return true }}
-		total, sum := must(a.Totals(q, history.Record.Job))[0], must(a.Summary(q, time.Hour, 1))[0]
+		total, sum := must(a.Totals(q, false))[0], must(a.Summary(q, time.Hour, 1))[0]
 		assert.Equal(t, want, total.Median, "median duration on node %q", node)
 		assert.Equal(t, want, sum.Total, "total duration on node %q", node)
 		assert.Equal(t, want, a.LongestSuccess("backup", node, epoch), "longest success on node %q", node)

@@ -1,0 +1,232 @@
+package core
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Names is the one place that resolves the names of jobs. It holds the namings that a node knows, and a name without a
+// naming is its own ID. A Names is never changed, and the zero value knows no renames.
+type Names struct {
+	byName map[string]Naming
+	// byID lists the names of each job that has a naming, the present name first.
+	byID map[JobID][]string
+}
+
+// NamedJob is a job as the configuration names it.
+type NamedJob struct{ Name, RenamedFrom string }
+
+// NewNames returns the table of some namings.
+func NewNames(namings []Naming) Names {
+	n := Names{byName: make(map[string]Naming, len(namings))}
+	for _, naming := range namings {
+		n.byName[naming.Name] = naming
+	}
+	n.index()
+	return n
+}
+
+// All returns the namings, sorted by name.
+func (n Names) All() []Naming {
+	return slices.SortedFunc(maps.Values(n.byName), func(a, b Naming) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// IsEmpty reports whether no job is known to have been renamed.
+func (n Names) IsEmpty() bool { return len(n.byName) == 0 }
+
+// Naming returns the naming of a name, or zero.
+func (n Names) Naming(name string) Naming { return n.byName[name] }
+
+// ID returns the job that has a name, or that had it last.
+func (n Names) ID(name string) JobID { return cmp.Or(n.byName[name].ID, JobID(name)) }
+
+// IDs returns the ID for each of the names.
+func (n Names) IDs(names []string) (ids []JobID) {
+	for _, name := range names {
+		ids = append(ids, n.ID(name))
+	}
+	return ids
+}
+
+// Name returns the present name of a job.
+func (n Names) Name(id JobID) string {
+	if names := n.byID[id]; len(names) > 0 {
+		return names[0]
+	}
+	return string(id)
+}
+
+// Present returns the present name of the job that had a name at the given time. The time 0 means now.
+func (n Names) Present(name string, at Time) string {
+	if naming := n.byName[name]; at != 0 && at < naming.Taken {
+		return n.Name(naming.Predecessor)
+	}
+	return n.Name(n.ID(name))
+}
+
+// Former returns the earlier names of the job with a present name, the latest first. A different job may have taken some
+// of them since. The result must not be changed.
+func (n Names) Former(name string) []string {
+	if names := n.byID[n.ID(name)]; len(names) > 0 && names[0] == name {
+		return names[1:]
+	}
+	return nil
+}
+
+// First returns the name that identifies the alerts of a job. It is the job's ID, unless version 0.10 has renamed the job.
+func (n Names) First(name string) string {
+	id := n.ID(name)
+	if former := n.byName[n.byName[string(id)].From]; former.ID == id && former.From == "" {
+		return former.Name
+	}
+	return string(id)
+}
+
+// Stored returns the namings that the states should hold for a job.
+func (n Names) Stored(id JobID) (namings []Naming) {
+	for _, name := range n.byID[id] {
+		if naming := n.byName[name]; naming.ID == id {
+			namings = append(namings, naming)
+		}
+	}
+	return namings
+}
+
+// Resolve returns the table after a node has loaded jobs, or has found namings in the states. isID reports whether a state
+// uses a name as the ID of a scheduled job.
+func (n Names) Resolve(jobs []NamedJob, found []Naming, isID func(name string) bool, now Time) Names {
+	next := Names{byName: make(map[string]Naming, len(n.byName))}
+	maps.Copy(next.byName, n.byName)
+	for _, naming := range found {
+		next.learn(naming)
+	}
+	next.followEarlierRenames()
+	next.index()
+	for _, job := range jobs {
+		next.addRename(job, now)
+		next.keepStateInUse(job, isID)
+		next.nameFormer(job)
+	}
+	next.index()
+	next.separate(jobs, now)
+	next.index()
+	for _, job := range jobs {
+		next.makePresent(job.Name)
+	}
+	next.index()
+	return next
+}
+
+// learn implements "the stored naming wins", unless this node knows a later use of the name.
+func (n Names) learn(stored Naming) {
+	known := n.byName[stored.Name]
+	isSameRename := stored.ID == known.ID || stored.From != "" && stored.From == known.From
+	if isSameRename || stored.At > known.At {
+		n.byName[stored.Name] = stored
+	}
+}
+
+// followEarlierRenames implements "a second rename names only the latest former name". A node that did not know the first
+// rename has taken that former name for the ID.
+func (n Names) followEarlierRenames() {
+	for _, naming := range slices.SortedFunc(maps.Values(n.byName), func(a, b Naming) int { return cmp.Compare(a.At, b.At) }) {
+		if earlier, found := n.byName[naming.From]; found && naming.ID == JobID(naming.From) && earlier.At < naming.At {
+			naming.ID = earlier.ID
+			n.byName[naming.Name] = naming
+		}
+	}
+}
+
+// addRename implements renamedFrom. The naming stays when the key is removed.
+func (n Names) addRename(job NamedJob, now Time) {
+	known := n.byName[job.Name]
+	if job.RenamedFrom != "" && job.RenamedFrom != known.From {
+		n.give(job.Name, n.ID(job.RenamedFrom), job.RenamedFrom, now)
+	}
+}
+
+// give assigns a name to a job.
+func (n Names) give(name string, id JobID, from string, now Time) {
+	naming := Naming{Name: name, ID: id, Key: JobID(name), From: from, At: max(now, n.byName[name].At+1)}
+	if before := n.ID(name); before != id && n.Name(before) != name {
+		naming.Predecessor, naming.Taken = before, now
+	}
+	if id != JobID(name) && n.Name(JobID(name)) != name {
+		naming.Key += takenMark
+	}
+	n.byName[name] = naming
+}
+
+// keepStateInUse implements "a job that already runs under its new name stays there". Version 0.10 has begun such a state,
+// before an upgrade or during a downgrade.
+func (n Names) keepStateInUse(job NamedJob, isID func(name string) bool) {
+	naming, id := n.byName[job.Name], JobID(job.Name)
+	if naming.Key == id && naming.ID != id && isID(job.Name) {
+		naming.ID, naming.At = id, naming.At+1
+		n.byName[job.Name] = naming
+	}
+}
+
+// nameFormer gives the former name a naming if it is not the job's ID, so that its records and a rollback find the job.
+func (n Names) nameFormer(job NamedJob) {
+	naming := n.byName[job.Name]
+	if _, hasNaming := n.byName[naming.From]; naming.From != "" && naming.ID != JobID(naming.From) && !hasNaming {
+		n.byName[naming.From] = Naming{Name: naming.From, ID: naming.ID, Key: JobID(naming.From), At: naming.At - 1}
+	}
+}
+
+// separate implements "a former name that returns beside its successor is a new job".
+func (n Names) separate(jobs []NamedJob, now Time) {
+	configured := make(map[string]bool, len(jobs))
+	for _, job := range jobs {
+		configured[job.Name] = true
+	}
+	for _, job := range jobs {
+		names := n.byID[n.ID(job.Name)]
+		keeper := slices.IndexFunc(names, func(name string) bool { return configured[name] && n.ID(name) == n.ID(job.Name) })
+		if keeper < 0 || names[keeper] == job.Name {
+			continue
+		}
+		id := JobID(job.Name)
+		for len(n.byID[id]) > 0 {
+			id += takenMark
+		}
+		n.give(job.Name, id, "", now)
+	}
+}
+
+// makePresent implements "a former name that returns while its successor disappears is a rollback". A node that has not
+// loaded a rename yet does the same, so that it keeps showing the name that it has.
+func (n Names) makePresent(name string) {
+	id := n.ID(name)
+	if present := n.Name(id); present != name {
+		naming := cmp.Or(n.byName[name], Naming{Name: name, ID: id, Key: id})
+		naming.At = n.byName[present].At + 1
+		n.byName[name] = naming
+	}
+}
+
+// index builds byID.
+func (n *Names) index() {
+	n.byID = make(map[JobID][]string)
+	add := func(id JobID, name string) {
+		if !slices.Contains(n.byID[id], name) {
+			n.byID[id] = append(n.byID[id], name)
+		}
+	}
+	newestFirst := func(a, b Naming) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Name, b.Name)) }
+	namings := slices.SortedFunc(maps.Values(n.byName), newestFirst)
+	for _, naming := range namings {
+		add(naming.ID, naming.Name)
+	}
+	for _, naming := range namings {
+		if firstName := string(naming.ID); n.byName[firstName].ID == "" && !strings.HasSuffix(firstName, takenMark) {
+			add(naming.ID, firstName)
+		}
+		if naming.Predecessor != "" {
+			add(naming.Predecessor, naming.Name)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package core
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func noStateInUse(string) bool { return false }
+
+// loadFiles resolves the names for a series of configurations, one hour apart. A configuration lists its jobs as NAME or
+// NAME<FORMER.
+func loadFiles(names Names, start Time, configurations ...string) Names {
+	for i, configuration := range configurations {
+		var jobs []NamedJob
+		for job := range strings.FieldsSeq(configuration) {
+			name, former, _ := strings.Cut(job, "<")
+			jobs = append(jobs, NamedJob{name, former})
+		}
+		names = names.Resolve(jobs, nil, noStateInUse, start+Time(i+1)*hour)
+	}
+	return names
+}
+
+func TestNamesKeepTheID(t *testing.T) {
+	for name, c := range map[string]struct {
+		files   []string
+		present string
+		former  []string
+	}{
+		"a rename":                        {[]string{"a", "b<a"}, "b", []string{"a"}},
+		"the removal of the key":          {[]string{"a", "b<a", "b"}, "b", []string{"a"}},
+		"a second rename":                 {[]string{"a", "b<a", "c<b"}, "c", []string{"b", "a"}},
+		"a rollback":                      {[]string{"a", "b<a", "a"}, "a", []string{"b"}},
+		"a rename back":                   {[]string{"a", "b<a", "a<b"}, "a", []string{"b"}},
+		"a rename after a rollback":       {[]string{"a", "b<a", "a", "b<a"}, "b", []string{"a"}},
+		"a rollback of the second rename": {[]string{"a", "b<a", "c<b", "b"}, "b", []string{"c", "a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			names := loadFiles(Names{}, 0, c.files...)
+			assert.Equal(t, JobID("a"), names.ID(c.present), "ID")
+			assert.Equal(t, c.present, names.Name("a"), "present name")
+			assert.Equal(t, c.former, names.Former(c.present), "former names")
+			assert.Equal(t, names, NewNames(names.All()), "names after a restart")
+		})
+	}
+}
+
+func TestFormerNameBesideItsSuccessorIsANewJob(t *testing.T) {
+	names := loadFiles(Names{}, 0, "a", "b<a", "b", "a b")
+	assert.Equal(t, JobID("a"), names.ID("b"), "ID of the renamed job")
+	assert.NotEqual(t, JobID("a"), names.ID("a"), "ID of the new job")
+	assert.Equal(t, "b", names.Present("a", hour), "job of a record from before the rename")
+	assert.Equal(t, "a", names.Present("a", 5*hour), "job of a record of the new job")
+	assert.Empty(t, names.Former("a"), "former names of the new job")
+}
+
+func TestNewNodeLearnsTheIDFromTheStates(t *testing.T) {
+	stored := loadFiles(Names{}, 0, "a", "b<a", "c<b").Stored("a")
+	for _, file := range []string{"c", "c<b", "b", "b<a"} {
+		name, former, _ := strings.Cut(file, "<")
+		names := loadFiles(Names{}, 10*hour, file).Resolve([]NamedJob{{name, former}}, stored, noStateInUse, 12*hour)
+		assert.Equal(t, JobID("a"), names.ID(name), "ID on a node with the file %s", file)
+		assert.Equal(t, name, names.Name("a"), "name on a node with the file %s", file)
+	}
+}
+
+func TestJobThatRunsUnderItsNewNameKeepsThatState(t *testing.T) {
+	names := Names{}.Resolve([]NamedJob{{"b", "a"}}, nil, func(name string) bool { return name == "b" }, hour)
+	require.Equal(t, JobID("b"), names.ID("b"), "ID")
+	assert.Equal(t, "b", names.Present("a", 0), "job of the records with the former name")
+	assert.Equal(t, "a", names.First("b"), "name that identifies the alerts")
+}

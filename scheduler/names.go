@@ -1,0 +1,111 @@
+package scheduler
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// The loop knows jobs only by their IDs, and everything else uses their present names. This file keeps core.Names up to
+// date, from the configuration and from the shared states. The history stores the result.
+
+// foundNames holds what the shared states have shown about the names of jobs.
+type foundNames struct {
+	seen      map[string]core.Naming // by key
+	namings   []core.Naming          // not resolved yet
+	scheduled []core.JobID           // present names that a state uses as IDs; not resolved yet
+}
+
+func (f *foundNames) isPending() bool { return len(f.namings)+len(f.scheduled) > 0 }
+
+func (p *jobTable) names() core.Names { return p.history.Names() }
+
+// resolveNames updates the names for the jobs of a plan, and reports whether they have changed.
+func (p *jobTable) resolveNames(plan Plan) bool {
+	known, found := p.names(), p.found
+	p.found = foundNames{seen: found.seen}
+	hasRenames := slices.ContainsFunc(plan.Jobs, func(j *jobspec.Job) bool { return j.RenamedFrom != "" })
+	if known.IsEmpty() && !hasRenames && !found.isPending() {
+		return false
+	}
+	jobs := lists.Map(plan.Jobs, func(j *jobspec.Job) core.NamedJob { return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom} })
+	scheduled := sync.OnceValue(p.scheduledJobs)
+	isID := func(name string) bool {
+		return slices.Contains(found.scheduled, core.JobID(name)) || scheduled()[core.JobID(name)]
+	}
+	names := known.Resolve(jobs, found.namings, isID, millis(p.now()))
+	host := ""
+	if plan.InCluster {
+		host = p.node()
+	}
+	p.history.SetNames(names, host)
+	return !slices.Equal(names.All(), known.All())
+}
+
+// scheduledJobs returns the jobs that the stored states schedule.
+func (p *jobTable) scheduledJobs() map[core.JobID]bool {
+	jobs := make(map[core.JobID]bool)
+	for _, key := range p.loop.Keys() {
+		if core.LaneOf(key) != fallbackLane {
+			state := p.loop.State(key)
+			for _, id := range state.ScheduledJobs(key) {
+				jobs[id] = true
+			}
+		}
+	}
+	return jobs
+}
+
+// notice remembers what a shared state says about names, for Dispatcher.followNames.
+func (p *jobTable) notice(key string, s *core.State) {
+	if s.Naming != p.found.seen[key] && s.Naming.Key == core.JobOf(key) {
+		p.found.seen[key] = s.Naming
+		p.found.namings = append(p.found.namings, s.Naming)
+	}
+	if names := p.names(); !names.IsEmpty() {
+		for _, id := range s.ScheduledJobs(key) {
+			if naming := names.Naming(string(id)); naming.Key == id && naming.ID != id && p.configured(naming.Name) != nil {
+				p.found.scheduled = append(p.found.scheduled, id)
+			}
+		}
+	}
+}
+
+// followNames links the jobs again if the shared states have changed their IDs. It runs before each write, so a node
+// that has never seen a rename does not begin a second state for the job.
+func (d *Dispatcher) followNames() {
+	if d.plan.applied && d.plan.found.isPending() && d.plan.resolveNames(d.plan.loaded) {
+		d.load(d.plan.loaded)
+	}
+}
+
+// storeNamings tells the loop which namings to keep in the shared states. That is the task of the leader.
+func (r *roles) storeNamings() {
+	var namings []core.Naming
+	if names := r.plan.names(); r.leads && !names.IsEmpty() {
+		for _, e := range r.plan.jobs {
+			if e.chain != nil && e.chain.lane == sharedLane {
+				namings = append(namings, names.Stored(e.id)...)
+			}
+		}
+	}
+	r.loop.SetNamings(namings)
+}
+
+// withPresentNames returns a kept definition in which all jobs have their present names.
+func withPresentNames(job *jobspec.Job, names core.Names) *jobspec.Job {
+	if names.IsEmpty() {
+		return job
+	}
+	present := func(name string) string { return names.Present(name, 0) }
+	next := *job
+	next.Name, next.After = present(job.Name), lists.Map(job.After, present)
+	next.Parameters = slices.Clone(job.Parameters)
+	for i := range next.Parameters {
+		next.Parameters[i].From = present(next.Parameters[i].From)
+	}
+	return &next
+}
