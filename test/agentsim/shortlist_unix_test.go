@@ -119,12 +119,14 @@ func TestOwnerTellsARemovedHolderFromOneThatIsNotListed(t *testing.T) {
 		sleep(5 * time.Second)
 		holder.crash(false)
 		sleep(time.Minute)
-		assert.Equal(p.t, []string{"d", "e"}, p.startersSince("first", from), "nodes that have started the job while the holder is silent")
+		assert.Equal(p.t, []string{"d"}, p.startersSince("first", from), "nodes that have started the job while the holder is silent")
 		assert.Empty(p.t, p.startersSince("step", from), "nodes that have started the step while the holder is silent")
 
 		p.voters[0].mustPost("/cluster/remove", api.RemoveRequest{Name: holder.name})
 		sleep(15 * time.Second)
 		assert.Equal(p.t, []string{"e"}, p.startersSince("step", from), "nodes that have started the step after the removal")
+		sleep(time.Minute)
+		assert.Equal(p.t, []string{"d", "e"}, p.startersSince("first", from), "nodes that have started the job after the removal")
 	})
 }
 
