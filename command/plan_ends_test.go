@@ -70,7 +70,9 @@ func TestPlanListsWhatRenamedFromKeeps(t *testing.T) {
 	run(t, env, "reload").requireCode(t, exitOK)
 	run(t, env, "plan", jobsDir(t, withKey)).expect(t, exitOK, []string{"No changes"}, nil)
 	withoutKey := jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))
-	run(t, env, "plan", withoutKey).expect(t, exitOK, []string{"ENDS its pause ", "ENDS its silence ", "unless it began under the name web-warm"}, nil)
+	r = run(t, env, "plan", withoutKey)
+	r.expect(t, exitOK, []string{"renamedFrom: warm -> (not set)"}, nil)
+	assert.NotContains(t, r.out, "ENDS", "the plan that removes the key")
 }
 
 func TestPlanSuggestsRenamedFrom(t *testing.T) {

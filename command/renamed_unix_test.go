@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -37,7 +38,7 @@ func newRenaming(t *testing.T, command string) *renaming {
 
 func (r *renaming) write(names string) {
 	text := fmt.Sprintf("dataDir: %s\njobs: [{%s, schedule: manual, command: %q}]\n", r.dataDir, names, r.command) + apiWithTokens +
-		"    - {name: both, scope: read, value: both, jobs: [warm, web-warm]}\n" +
+		"    - {name: old, scope: read, value: old, jobs: [warm]}\n" +
 		"    - {name: new, scope: read, value: new, jobs: [web-warm]}\n"
 	require.NoError(r.t, os.WriteFile(filepath.Join(r.dir, "jobs.yaml"), []byte(text), 0o600))
 }
@@ -98,10 +99,10 @@ func TestRenamedJobShowsEarlierRuns(t *testing.T) {
 		{[]string{"runs", "-job", "web-*"}, id},
 		{[]string{"runs", "-summary", "-job", "web-*"}, "web-warm"},
 	} {
-		for _, token := range []string{"operate", "both"} {
+		for _, token := range []string{"operate", "new"} {
 			assert.Contains(t, r.output(token, test.args...), test.want, "%v with the token %s", test.args, token)
 		}
-		assert.NotContains(t, r.output("new", test.args...), test.want, "%v with a token for only the new name", test.args)
+		assert.NotContains(t, r.output("old", test.args...), "cold cache", "%v with a token for the former name", test.args)
 	}
 
 	for path, want := range map[string]string{
@@ -114,16 +115,22 @@ func TestRenamedJobShowsEarlierRuns(t *testing.T) {
 		"/jobs/web-warm/runs/" + id + "/output": "cold cache",
 		"/jobs/web-warm/runs/" + id + "/logs?node=a": "cold cache",
 		"/jobs/web-warm/runs/" + id + "/output.txt":  "cold cache",
-		"/runs?name=web-warm":                        id,
-		"/runs/summary?name=web-warm&buckets=1":      `"failure":1`,
-		"/runs/totals":                               `"name":"web-warm"`,
-		"/runs/timeline":                             `"job":"web-warm"`,
-		"/output?text=cold":                          id,
+		"/runs":                                 id,
+		"/runs?name=web-warm":                   id,
+		"/runs/summary?name=web-warm&buckets=1": `"failure":1`,
+		"/runs/totals":                          `"name":"web-warm"`,
+		"/runs/timeline":                        `"job":"web-warm"`,
+		"/output?text=cold":                     id,
 	} {
-		assert.Contains(t, r.get("both", path), want, "%s with a token for both names", path)
-		assert.NotContains(t, r.get("new", path), want, "%s with a token for only the new name", path)
+		assert.Contains(t, r.get("new", path), want, "%s with a token for the present name", path)
+		assert.NotContains(t, r.get("old", path), want, "%s with a token for the former name", path)
 	}
 
+	assert.NotContains(t, r.get("old", "/jobs/warm/runs/"+id+"/output"), "cold cache", "output under the former name, with a token for that name")
+	assert.NotContains(t, r.get("old", "/runs?name=warm"), id, "runs of the former name, with a token for that name")
+
+	r.reload("name: web-warm")
+	assert.Contains(t, r.output("operate", "job", "logs", "web-warm"), "cold cache", "output after the key was removed")
 	r.reload("name: warm")
 	assert.Contains(t, r.output("operate", "job", "logs", "warm"), "cold cache", "output after a rollback")
 }
@@ -137,13 +144,34 @@ func TestRenamedJobShowsRunInProgress(t *testing.T) {
 	r.reload("name: web-warm, renamedFrom: warm")
 
 	var job api.Job
-	require.NoError(t, json.Unmarshal([]byte(r.get("both", "/jobs/web-warm?scope=cluster")), &job))
+	require.NoError(t, json.Unmarshal([]byte(r.get("new", "/jobs/web-warm?scope=cluster")), &job))
 	require.Len(t, job.RunningOn, 1, "runs in progress")
 	id := job.RunningOn[0].ID
 	run(t, r.env, "job", "logs", "-run", id, "web-warm").expect(t, exitOK, nil, []string{"cold cache", "the run has not ended"})
 	assert.NotContains(t, run(t, r.env, "status").out, "REMOVED JOB", "status")
 	for _, path := range []string{"/jobs/web-warm/logs?follow=false", "/jobs/web-warm/runs/" + id + "/output.txt?node=a"} {
-		assert.Contains(t, r.get("both", path), "cold cache", "%s with a token for both names", path)
-		assert.NotContains(t, r.get("new", path), "cold cache", "%s with a token for only the new name", path)
+		assert.Contains(t, r.get("new", path), "cold cache", "%s with a token for the present name", path)
+		assert.NotContains(t, r.get("old", path), "cold cache", "%s with a token for the former name", path)
 	}
+}
+
+func TestRenameThatMovesFiringsIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	write := func(job string) {
+		text := fmt.Sprintf("dataDir: %s\njobs: [{%s, command: 'true'}]\n", filepath.Join(dir, ".data"), job) + apiWithTokens
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(text), 0o600))
+	}
+	write(`name: warm, schedule: "H H * * *"`)
+	env := agentIn(t, dir)
+	literal := config.ResolveHashed("H H * * *", "warm")
+
+	write(`name: web-warm, renamedFrom: warm, schedule: "H H * * *"`)
+	for _, args := range [][]string{{"reload"}, {"plan", dir}} {
+		result := run(t, env, args...)
+		assert.NotEqual(t, exitOK, result.code, "exit code of %s", args[0])
+		assert.Contains(t, result.out+result.err, fmt.Sprintf("schedule: %q", literal), "output of %s", args[0])
+	}
+
+	write(fmt.Sprintf("name: web-warm, renamedFrom: warm, schedule: %q", literal))
+	run(t, env, "reload").requireCode(t, exitOK)
 }
