@@ -101,3 +101,15 @@ func TestRecordOfThePreviousVersionIsCompletedOnArrival(t *testing.T) {
 	require.Len(t, runs, 1, "runs")
 	assert.Equal(t, "exited with code 3", runs[0].Cause())
 }
+
+func TestRenameOfThePreviousVersionKeepsItsState(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.db")
+	require.NoError(t, openNode(t, path, "a").Close())
+	writeAsEarlierVersion(t, path, map[key]any{{bucketValues, "renamed jobs"}: []byte(`{"web-warm":{"from":"warm","at":"2027-01-01T00:00:00Z"}}`)})
+
+	h := openNode(t, path, "a")
+	naming := h.Names().Naming("web-warm")
+	assert.EqualValues(t, "web-warm", naming.ID, "ID")
+	assert.Equal(t, "warm", naming.From, "former name")
+	require.NoError(t, h.Close())
+}

@@ -49,6 +49,17 @@ func TestPagerDutyResolves(t *testing.T) {
 	}
 }
 
+func TestPagerDutyResolvesTheAlertOfARenamedJob(t *testing.T) {
+	s := serviceSink(t, pagerDutyRules(t))
+	b := newFixture(t, Config{})
+	success := succeeded("new")
+	success.FirstJob = "old"
+	b.send(pagerDutyAt(s), failed("old"))
+	b.send(pagerDutyAt(s), success)
+	b.wantNoFailure(t)
+	wantEvents(t, s, "trigger yacron2 old", "resolve yacron2 old")
+}
+
 // A resolve waits for the retries of the trigger before it.
 func TestPagerDutyEventsStayInOrder(t *testing.T) {
 	s := webhooktest.New(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{500, 429, 503, 502, 202, 202, 202}[n-1]) })

@@ -1,0 +1,15 @@
+package audit
+
+import (
+	"cmp"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestScheduleSetRename(t *testing.T) {
+	present := map[string]string{"billing": "invoices", "mail": "send"}
+	set := ScheduleSet{{Jobs: []string{"billing", "export"}}, {Definition: Definition{After: "billing\nexport"}, Jobs: []string{"mail", "send"}}}
+	set.Rename(func(job string) string { return cmp.Or(present[job], job) })
+	assert.Equal(t, ScheduleSet{{Jobs: []string{"export", "invoices"}}, {Definition: Definition{After: "invoices\nexport"}, Jobs: []string{"mail", "send"}}}, set)
+}
