@@ -71,7 +71,8 @@ CHAOS_SETUP ?= gossip3+finish gossip3+clock gossip3+confined+bystanders gossip5+
 	gossip3+disk gossip3+edit gossip3 etcd single+full
 # make test-full also runs these.
 CHAOS_MORE  := single+finish etcd+finish consul+finish kubernetes+finish single gossip5+spread gossip3+wipe gossip5+join \
-	gossip3+workers gossip3+apply consul kubernetes single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy single+hang gossip3+hang
+	gossip3+workers gossip3+apply consul kubernetes single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy single+hang gossip3+hang \
+	gossip3+rename etcd+rename
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
@@ -298,7 +299,7 @@ bin/etcd: tools/etcd/go.mod tools/etcd/go.sum
 
 .PHONY: upgrades
 upgrades: ## Upgrade a cluster on each backend from the previous version, with faults for CHAOS_TIME
-	$(MAKE) chaos CHAOS_SETUP='gossip3+upgrade gossip3+confined+upgrade etcd+upgrade consul+upgrade kubernetes+upgrade'
+	$(MAKE) chaos CHAOS_SETUP='gossip3+upgrade+rename gossip3+confined+upgrade etcd+upgrade+rename consul+upgrade kubernetes+upgrade'
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft

@@ -56,7 +56,7 @@ func (r *run) receiveReport(_ http.ResponseWriter, request *http.Request) {
 		return // the sender was killed; a malformed report counts as missing
 	}
 	r.withEvidence(func(e *judge.Evidence) {
-		m.At, m.Sender = now(), request.PathValue("node")
+		m.At, m.Sender, m.Job = now(), request.PathValue("node"), firstName(m.Job)
 		e.Reports = append(e.Reports, m)
 	})
 	if m.Hook == "onLate" && m.Job == brokenJob {
@@ -93,7 +93,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		if j.Splay > 0 {
 			r.collectDelay(ctx, n)
 		}
-		answer, err := client.Runs(ctx, j.Name)
+		answer, err := client.Runs(ctx, r.nameOn(n, j.Name))
 		cancel()
 		if err != nil {
 			return
@@ -149,7 +149,7 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.To) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
 			continue
 		}
-		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
+		if record, err := n.Client.RunRecord(ctx, r.nameOn(n, p.Job), p.ID); err == nil && record.Run != nil {
 			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
 			record.Run.Node = r.setup.nodeOf(record.Run.Node)
 			r.withEvidence(func(e *judge.Evidence) {
@@ -166,6 +166,9 @@ func (r *run) audit(n *testcluster.Node) {
 	ctx, cancel := context.WithTimeout(r.ctx, 30*time.Second)
 	defer cancel()
 	if result, err := n.Client.Audit(ctx, "", from, to); api.StatusOf(err) != http.StatusNotFound {
+		for i, j := range result.Jobs {
+			result.Jobs[i].Name = firstName(j.Name)
+		}
 		r.withEvidence(func(e *judge.Evidence) { e.Audits[n.NodeName] = result }) // after an error it is empty, which is a finding
 	}
 }

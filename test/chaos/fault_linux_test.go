@@ -44,6 +44,9 @@ func (r *run) perform(s step) {
 	switch s.fault {
 	case judge.Cut:
 		r.during(s, func() func() { return r.cut(s) })
+		if s.renames {
+			r.renameDuringCut(s)
+		}
 	case judge.StoreDown:
 		r.during(s, func() func() { r.store.Pause(); return r.store.Resume })
 	case judge.DiskHang, judge.DiskFull:
@@ -121,10 +124,19 @@ func (r *run) afterExit(n *testcluster.Node, next func()) {
 	r.until("the exit of "+n.NodeName, func() error { return testcluster.Expect("running", n.Running(), false) }, next)
 }
 
-// reload makes or undoes an edit on one node after the other. Agents notice changed files themselves.
+// reload makes or undoes an edit, or renames jobs.
 func (r *run) reload(s step) {
-	r.version = r.version.toggled(s.edit)
+	if !s.renames {
+		r.version = r.version.toggled(s.edit)
+	} else if !r.nextNaming() {
+		return
+	}
 	r.reloads++
+	r.rollOut(s)
+}
+
+// rollOut gives the newest files to one node after the other. Agents notice changed files themselves.
+func (r *run) rollOut(s step) {
 	for i, name := range s.nodes {
 		r.schedule(now().Add(time.Duration(i)*s.length), func() { r.writeJobs(r.cluster.Node(name)) })
 	}

@@ -115,6 +115,9 @@ func workload(s setup) []job {
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}
+	if s.rename {
+		jobs = append(jobs, job{Job: spec{Name: longJob, Period: 2 * second, Forbid: true, Lasts: 9 * second / 2}})
+	}
 	if s.MinGrace > 0 {
 		jobs = append(jobs, stuckJobs()...)
 	}
@@ -163,7 +166,7 @@ const (
 func (j job) command() string {
 	script := j.prologue + `cd "$` + dirVariable + `"
 f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
-echo "start $YACRON2_RUN_ID $(date +%s%N) $YACRON2_JOB_NAME $f $a $` + nodeVariable + `" >>` + journalFile + `
+echo "start $YACRON2_RUN_ID $(date +%s%N) ` + j.Name + ` $f $a $` + nodeVariable + `" >>` + journalFile + `
 { read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null
 [ "$f" = - ] || { s=${f##*:}; s=$((1${s%Z} - 100)); }
 code=$((` + cmp.Or(j.fails, "0") + `))

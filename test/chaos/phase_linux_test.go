@@ -129,6 +129,9 @@ func (p planner) longFaults(judged time.Duration) (first, second phase) {
 		return lasting(failover, p.clockAhead()), lasting(failover, p.wrongClock())
 	}
 	deck := p.longFaultDeck()
+	if p.setup.rename && !p.setup.upgrade {
+		deck[0].fault, deck[0].renames = judge.Cut, true
+	}
 	deck[0].atLeader = true
 	return lasting(failover, deck[0]), lasting(failover+judge.FalseAlarmDelay, deck[1])
 }

@@ -42,7 +42,8 @@ type step struct {
 
 	changesRole bool // of the first of the nodes that has the other role
 
-	edit string // that a reload makes or undoes
+	edit    string // that a reload makes or undoes
+	renames bool   // a reload or a cut deploys the next naming
 
 	status int // of a WebhookError
 
@@ -117,7 +118,7 @@ func (p planner) burst(length time.Duration) []step {
 	}
 	length -= begin
 	steps := slices.Concat(p.usualFaults(length), p.leaves(length), p.edits(length), p.disks(length), p.roleChanges(length),
-		p.fullDisks(length), p.deployments(length))
+		p.fullDisks(length), p.deployments(length), p.renames(length))
 	return append(lead, p.delayed(steps, begin)...)
 }
 

@@ -40,11 +40,12 @@ func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Requ
 		index, e.Requests = len(e.Requests), append(e.Requests, pending)
 	})
 	var err error
+	name := r.nameOn(n, q.Job)
 	switch q.Action {
 	case judge.Pause:
-		err = r.pauseError(n.Client.PauseAll(ctx, q.Job, api.PauseRequest{Seconds: new(q.Length.Seconds())}))
+		err = r.pauseError(n.Client.PauseAll(ctx, name, api.PauseRequest{Seconds: new(q.Length.Seconds())}))
 	case judge.Resume:
-		err = r.pauseError(n.Client.ResumeAll(ctx, q.Job))
+		err = r.pauseError(n.Client.ResumeAll(ctx, name))
 	case judge.Drain:
 		_, err = n.Client.Drain(ctx, r.agentName(q.Target), true)
 	case judge.Undrain:
@@ -52,16 +53,16 @@ func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Requ
 	case judge.Remove:
 		_, err = n.Client.Remove(ctx, api.RemoveRequest{Name: r.agentName(q.Target)})
 	case judge.CancelRetries:
-		err = n.Client.CancelRetries(ctx, q.Job)
+		err = n.Client.CancelRetries(ctx, name)
 	case judge.Backfill:
-		_, err = n.Client.StartFiring(ctx, q.Job, q.Firing, q.Again)
+		_, err = n.Client.StartFiring(ctx, name, q.Firing, q.Again)
 	case judge.Start:
 		var start api.Start
-		if start, err = n.Client.StartRun(ctx, q.Job); start.State == api.StartStarted {
+		if start, err = n.Client.StartRun(ctx, name); start.State == api.StartStarted {
 			q.RunID = start.RunID
 		}
 	default:
-		err = n.Client.Decide(ctx, q.Job, api.DecisionRequest{Decision: q.Action, Firing: api.Instant{Time: q.Firing}, Again: q.Again})
+		err = n.Client.Decide(ctx, name, api.DecisionRequest{Decision: q.Action, Firing: api.Instant{Time: q.Firing}, Again: q.Again})
 	}
 	if q.Done = now(); err != nil {
 		q.Error = err.Error()

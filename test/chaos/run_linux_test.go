@@ -45,6 +45,7 @@ type run struct {
 	net       *netcluster.Net // only with +packets
 	throttles map[string]int  // faults in effect, by node
 	reloads   int
+	renames   int
 	version   version // the newest
 	out       bool    // a node is not a member
 	roles     roles
@@ -63,7 +64,8 @@ type run struct {
 	halted   map[string]bool // nodes that are down or frozen, or have a wrong clock
 	// listedProblems has the nodes that have answered collectProblems.
 	listedProblems map[string]bool
-	deployments    map[string]int // by node
+	deployments    map[string]int    // by node
+	namings        map[string]naming // in the files, by node
 }
 
 // newRun starts a cluster of agents, and waits until it runs jobs.
@@ -73,6 +75,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r.roles.workers = slices.Clone(s.Workers)
 	r.listedProblems = map[string]bool{}
 	r.deployments = map[string]int{}
+	r.namings = map[string]naming{}
 	r.evidence.StillOpen = map[string][]api.OpenProblem{}
 	r.evidence.Moved = map[string][]judge.Skip{}
 	r.evidence.Delays = map[string]time.Duration{}
@@ -182,6 +185,10 @@ func (r *run) writeJobs(n *testcluster.Node) {
 	if r.setup.soak {
 		jobs = append(jobs, changingJobs(r.reloads)...)
 	}
+	if r.setup.rename {
+		jobs = r.naming().of(jobs)
+		r.withEvidence(func(*judge.Evidence) { r.namings[n.NodeName] = r.naming() })
+	}
 	n.WriteFile("jobs.yaml", r.setup.jobsFile(jobs, &r.evidence, hook(), r.version[extraJob]))
 }
 
@@ -279,6 +286,10 @@ func (r *run) snapshot() *judge.Evidence {
 	for _, m := range e.Messages {
 		for i, p := range m.Problems {
 			m.Problems[i].Node = r.setup.nodeOf(p.Node)
+			m.Problems[i].Job = firstName(p.Job)
+			for k, held := range p.Jobs {
+				p.Jobs[k] = firstName(held)
+			}
 		}
 	}
 	// The journal is read last, so that it has the runs of all records and reports.

@@ -17,6 +17,7 @@ type setup struct {
 	spread, wipe bool
 	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
 	edit         bool // further reloads change the chain
+	rename       bool // further reloads rename jobs
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
 	full         bool // disks are full while their agents stop, crash or are upgraded in place; it needs root
@@ -66,6 +67,8 @@ func parseSetup(name string) (setup, error) {
 			s.apply = true
 		case option == "edit":
 			s.edit = true
+		case option == "rename":
+			s.rename = true
 		case option == "slow" && !s.single():
 			s.slow = true
 		case option == "disk" && !s.single():
@@ -116,6 +119,9 @@ func parseSetup(name string) (setup, error) {
 	}
 	if s.apply && s.edit {
 		return s, fmt.Errorf("setup %q: +edit changes the files, and +apply has no jobs in them", name)
+	}
+	if s.rename && (s.apply || s.edit || s.Volatile) {
+		return s, fmt.Errorf("setup %q: +rename does not fit +apply, +edit or +volatile", name)
 	}
 	if s.packets && (s.Joins || s.slow) {
 		return s, fmt.Errorf("setup %q: +join and +slow need the proxies that +packets replaces", name)

@@ -7,8 +7,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// auditFails checks that each node's own audit judges firings, has no findings, and counts no more runs than
-// there were. The other rules say whether a finding is true.
+// auditFails checks that each node's own audit judges firings, has no findings, lists each job once, and counts no more
+// runs than there were. The other rules say whether a finding is true.
 func auditFails(e *Evidence) Verdict {
 	var v Verdict
 	for _, node := range e.Setup.Nodes {
@@ -16,8 +16,11 @@ func auditFails(e *Evidence) Verdict {
 		if asked && !slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool { return j.Due > 0 }) {
 			v.add("", time.Time{}, node, e.To, "the audit has judged no firing")
 		}
-		for _, a := range audit.Jobs {
+		for i, a := range audit.Jobs {
 			v.Cases++
+			if slices.ContainsFunc(audit.Jobs[:i], func(other api.JobAudit) bool { return other.Name == a.Name }) {
+				v.add(a.Name, time.Time{}, node, e.To, "the audit takes the names of a renamed job for different jobs")
+			}
 			for _, f := range a.Findings {
 				if f.Kind == api.AuditUnaccounted && e.mayBeUnstored(a.Name, f.First.Time, f.Last.Time) {
 					continue

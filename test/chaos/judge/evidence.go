@@ -98,7 +98,7 @@ const (
 
 // Job is the configuration of a job, as far as promises depend on it.
 type Job struct {
-	Name     string
+	Name     string // of a renamed job, the first name; all evidence uses that name
 	Policy   string
 	Period   time.Duration // it is due at the multiples of this; 0 for a step of a chain
 	Deadline time.Duration // startingDeadline
@@ -178,7 +178,7 @@ const (
 	StoreDown Kind = "store-down" // SIGSTOP for the store
 	DiskHang  Kind = "disk-hang"  // all writes to the dataDir block
 	DiskFull  Kind = "disk-full"  // the dataDir has no free space
-	Reload    Kind = "reload"     // an unrelated job is added or removed, chains are edited, or a role changes, node by node
+	Reload    Kind = "reload"     // an unrelated job is added or removed, chains are edited, jobs are renamed, or a role changes, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
 
 	WrongClock Kind = "wrong-clock" // the wall clock of the agent is shifted; that of its jobs is not

@@ -304,6 +304,9 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 1, Findings: []api.AuditFinding{{Kind: api.AuditTwice}}}) }},
 		{"audit", func(w *world) { w.audited(api.JobAudit{}) }},
 		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 2, Ran: 2}) }},
+		{"audit", func(w *world) {
+			w.Audits = map[string]api.Audit{"a": {Jobs: []api.JobAudit{{Name: "tick", Due: 1}, {Name: "tick", Due: 1}}}}
+		}},
 		{"audit", func(w *world) { w.unaccounted().fault(DiskHang, 79, 85, "a") }},
 		{"audit", func(w *world) { w.unaccounted().fault(DiskHang, 68, 72, "a").fault(Kill, 70, 74, "a") }},
 		{"chain-order", func(w *world) { w.erase("first").run("first", "a", 60, 1, 60, 1) }},
