@@ -31,6 +31,7 @@ var mayImport = map[string][]string{
 	"api": {}, // other programs import it: nothing internal
 	// Commands reach a running agent through api, so agent/httpapi does not belong here.
 	"command": {
+		"internal/jobset",
 		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
 		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind", "internal/errortext",
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
@@ -44,13 +45,13 @@ var mayImport = map[string][]string{
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
 	"agent/inspect": {"agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
 		"api", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/wallclock"},
-	"agent/httpapi": {"agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
+	"agent/httpapi": {"internal/jobset", "agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
 		"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/pki"},
 	"agent/metrics":     {"agent/health", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/lists", "internal/timing", "internal/clip"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule"},
-	"agent/alarm":       {"agent/health", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
+	"agent/alarm":       {"internal/jobset", "agent/health", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
 	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"internal/jobset", "agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},

@@ -105,6 +105,7 @@ func (a *Agent) wireCluster() {
 	a.applied = apply.New(applyAdapter{
 		base: a.base, members: members, settings: a.membership.settings, peers: a.peers,
 		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext,
+		previous: a.previousMembers,
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,

@@ -52,6 +52,9 @@ type Job struct {
 	Delay float64 `json:"delay,omitempty"`
 	// DelayNode is set if the request asked about a different node (see [Client.OnNode]), and Delay applies to that node.
 	DelayNode string `json:"delay_node,omitempty"`
+	// Route names the route of onProblem that receives the job's problems, or is "" for onProblem.report. Only
+	// GET /jobs/{name} sets it, and only if the agent has routes and the job is not listed in onProblem.except.
+	Route *string `json:"route,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is the node that owns the job, or null (empty) if the job currently has no owner. It is

@@ -16,6 +16,10 @@ type Node struct {
 	Unfolded bool `json:"unfolded,omitempty"`
 	// NoAlerts says why problems are not sent to anyone. It is empty if a node sends them, and on a confined worker.
 	NoAlerts string `json:"no_alerts,omitempty"`
+	// AlertsDiffer says how the voters' settings for alerts differ. It is set before the difference becomes a problem.
+	AlertsDiffer string `json:"alerts_differ,omitempty"`
+	// Overridden lists the sections of the host's own files that the applied files replace: onProblem, heartbeat.
+	Overridden []string `json:"overridden,omitempty"`
 	// Undelivered lists the newest undelivered report of each receiver. An entry is removed after a successful
 	// delivery, after a day, or when the agent restarts.
 	Undelivered []Undelivered `json:"undelivered,omitempty"`

@@ -130,7 +130,7 @@ type ReportAnswer struct {
 }
 
 // TestReports makes the agent send a test report to each of a job's receivers, and returns the
-// results. It takes up to a minute.
+// results. Unless the token is limited to some jobs, the receivers include those of the job's route. It takes up to a minute.
 func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
 }

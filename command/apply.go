@@ -146,7 +146,7 @@ func (a *applying) apply(ctx context.Context) error {
 	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note, DryRun: a.dryRun}
 	switch {
 	case a.format == formatJSON || p.plan == nil:
-	case len(p.plan.Jobs) == 0:
+	case p.plan.isEmpty():
 		a.printf("No job changes were found in the settings that could be compared.%s\n", textIf(!a.dryRun, " The files are signed as a new version."))
 	default:
 		printPlan(a.Env, *p.plan)
@@ -182,14 +182,17 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	var jobs []config.Definition
 	var files *config.Bundle
 	var diags config.Diagnostics
+	var alerts config.AlertSections
+	sources := sourcesFor(&current)
+	sources.Alerts = &alerts
 	if a.rollback != 0 {
 		if p.content, files, err = a.earlier(ctx, own); err != nil || files == nil {
 			return p, err
 		}
-		jobs, diags = files.Define(sourcesFor(&current))
+		jobs, diags = files.Define(sources)
 		err = diagnosed(a.Env, diags)
 	} else {
-		if files, jobs, diags, err = a.pack(&current); err == nil {
+		if files, jobs, diags, err = a.pack(sources); err == nil {
 			p.archive, err = bundle.Pack(files.Files)
 			p.content = bundle.Hash(p.archive)
 		}
@@ -200,7 +203,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	if err != nil {
 		return p, err
 	}
-	plan, err := a.plan(ctx, &current, jobs)
+	plan, err := a.plan(ctx, &current, jobs, alerts)
 	p.plan, p.warnings = &plan, diags.Warnings()
 	return p, err
 }

@@ -85,6 +85,9 @@ func printJob(e Env, job *api.Job) {
 	default:
 		add("Owed", owedText(job.Owed))
 	}
+	if job.Route != nil {
+		add("Route", cmp.Or(*job.Route, "none, so onProblem.report gets its problems"))
+	}
 	add("Policy", policyText(job))
 	add("Host", job.Host)
 	add("Splay", delayText(job.Delay, cmp.Or(job.DelayNode, job.Host)))

@@ -25,6 +25,9 @@ problems would end. Nothing is sent to the agent.
 For a value with several lines, such as a script, it shows the changed lines, or
 both versions in full if they have more than 2,000 lines.
 
+It also shows changes of onProblem and heartbeat, the jobs whose alerts move to
+a different route, and the routes that match no job.
+
 Other sections, and the contents of env_file and fromFile, are not compared.
 Possible secrets appear as ***. Comparing them needs the scope operate.
 
@@ -40,16 +43,19 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 			return err
 		}
 		var jobs []config.Definition
+		var alerts config.AlertSections
+		sources := sourcesFor(&current)
+		sources.Alerts = &alerts
 		if current.Apply {
-			jobs, err = c.defineApplied(&current)
+			jobs, err = c.defineApplied(&current, sources)
 		} else {
-			jobs, err = c.define(&current)
+			jobs, err = c.define(sources)
 		}
 		if err != nil {
 			return err
 		}
-		p, err := c.plan(ctx, &current, jobs)
-		if err = c.show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && len(p.Jobs) > 0 {
+		p, err := c.plan(ctx, &current, jobs, alerts)
+		if err = c.show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && !p.isEmpty() {
 			return exitCode(exitNo)
 		}
 		return err
@@ -70,20 +76,19 @@ func sourcesFor(current *api.Definitions) config.Sources {
 }
 
 // define reads the jobs in the command's arguments, as an agent would from its own configuration.
-func (c *command) define(current *api.Definitions) ([]config.Definition, error) {
+func (c *command) define(sources config.Sources) ([]config.Definition, error) {
 	var s source
 	if err := s.resolve(c); err != nil {
 		return nil, err
 	}
-	sources := sourcesFor(current)
 	sources.Dirs, sources.Files = s.ConfigDirs, s.ConfigFiles
 	jobs, diags := config.Define(sources)
 	return jobs, diagnosed(c.Env, diags)
 }
 
 // defineApplied is define for an agent with an apply section.
-func (c *command) defineApplied(current *api.Definitions) ([]config.Definition, error) {
-	files, jobs, _, err := c.pack(current)
+func (c *command) defineApplied(current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
+	files, jobs, _, err := c.pack(sources)
 	if err != nil {
 		return nil, err
 	}
@@ -94,11 +99,11 @@ func (c *command) defineApplied(current *api.Definitions) ([]config.Definition, 
 }
 
 // pack reads the directory that is the command's argument, as a version to apply.
-func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
+func (c *command) pack(sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
 	if info, err := os.Stat(c.args[0]); len(c.args) > 1 || err == nil && !info.IsDir() {
 		return nil, nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
-	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
+	bundle, jobs, diags := config.Pack(c.args[0], sources)
 	_ = diags.LeftOut().Render(c.Stderr)
 	return bundle, jobs, diags, diagnosed(c.Env, diags)
 }
@@ -120,9 +125,17 @@ type plan struct {
 	Removed int         `json:"removed"`
 	Jobs    []jobChange `json:"jobs"` // by name
 	Moved   []jobMove   `json:"moved,omitempty"`
+
+	Alerts       []sectionChange `json:"alerts,omitempty"`
+	Rerouted     []routeMove     `json:"rerouted,omitempty"`
+	UnusedRoutes []string        `json:"unused_routes,omitempty"`
+
 	// Uncompared counts the secrets that both sides have, and that the token may not compare.
 	Uncompared int `json:"uncompared,omitempty"`
 }
+
+// isEmpty reports whether the plan changes nothing that could be compared.
+func (p *plan) isEmpty() bool { return len(p.Jobs)+len(p.Alerts)+len(p.Rerouted) == 0 }
 
 // changeOf returns the change of a job, or nil.
 func (p *plan) changeOf(name string) *jobChange {
@@ -176,7 +189,7 @@ type keyChange struct {
 }
 
 // plan compares jobs with those of the agent, and warns about what the result leaves out.
-func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []config.Definition) (plan, error) {
+func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []config.Definition, alerts config.AlertSections) (plan, error) {
 	own := make(map[string]bool, len(current.HostJobs))
 	for _, name := range current.HostJobs {
 		own[name] = true
@@ -194,6 +207,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
+	c.planAlerts(&p, current, jobs, alerts)
 	if p.Uncompared > 0 {
 		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
 	}
@@ -287,26 +301,14 @@ func dropped(work api.Work, next *jobspec.Job, keys []keyChange) api.Work {
 }
 
 func printPlan(e Env, p plan) {
-	if len(p.Jobs) == 0 {
+	if p.isEmpty() {
 		e.printf("No changes: node %s already has these jobs.\n", plain(p.Node))
 		return
 	}
 	signs := map[string]string{actionAdd: "+", actionChange: "~", actionRemove: "-"}
 	for _, j := range p.Jobs {
 		e.printf("%s %s\n", signs[j.Action], plain(j.Name))
-		for _, k := range j.Keys {
-			before, after := settingText(k.Before), settingText(k.After)
-			switch {
-			case k.hasSeveralLines():
-				printLineDifference(e, k)
-			case j.Action == actionAdd:
-				e.printf("    %s: %s\n", plain(k.Key), after)
-			case before == after:
-				e.printf("    %s: %s (changed)\n", plain(k.Key), after)
-			default:
-				e.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
-			}
-		}
+		printKeys(e, j.Keys, j.Action == actionAdd)
 		switch before, after := instantsText(j.NextBefore), instantsText(j.NextAfter); {
 		case before == after:
 		case j.Action == actionAdd:
@@ -320,7 +322,25 @@ func printPlan(e Env, p plan) {
 		e.printf("\n")
 	}
 	printMoves(e, p.Moved)
-	e.printf("Plan: %d to add, %d to change, %d to remove.\n", p.Added, p.Changed, p.Removed)
+	printAlertChanges(e, p)
+	e.printf("Plan: %d to add, %d to change, %d to remove.%s\n", p.Added, p.Changed, p.Removed, textIf(len(p.Alerts) > 0, " The settings for alerts change."))
+}
+
+// printKeys prints changed keys. isNew leaves out their former values.
+func printKeys(e Env, keys []keyChange, isNew bool) {
+	for _, k := range keys {
+		before, after := settingText(k.Before), settingText(k.After)
+		switch {
+		case k.hasSeveralLines():
+			printLineDifference(e, k)
+		case isNew:
+			e.printf("    %s: %s\n", plain(k.Key), after)
+		case before == after:
+			e.printf("    %s: %s (changed)\n", plain(k.Key), after)
+		default:
+			e.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
+		}
+	}
 }
 
 func settingText(text *string) string {

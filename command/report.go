@@ -9,12 +9,14 @@ import (
 
 func reportTestCommand(c *command) action {
 	c.describe("Send a test to the receivers of onProblem or of a job", "[options] [JOB]", `
-Sends a message marked as a test to each receiver of onProblem, or of each of
-the job's hooks, and prints the responses. The job does not run. PagerDuty opens
-a real alert, which is resolved at once.
+Sends a message marked as a test to each receiver of onProblem, or of the job's
+hooks and route, and prints the responses. A token that is limited to some jobs
+does not test the route. The job does not run. PagerDuty opens a real alert,
+which is resolved at once.
 
 In a cluster, the nodes that would send the real report send the test. The
 command lists any of these nodes that it cannot reach, as with a lease backend.
+It warns if the voters have different settings for alerts.
 
 Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
 receivers, 2 invalid usage.`)
@@ -24,6 +26,9 @@ receivers, 2 invalid usage.`)
 		answers, err := c.testReports(ctx, *node)
 		if err := c.show(answers, err, func() { printReports(c.Env, answers) }); err != nil {
 			return err
+		}
+		if agent, _ := c.client.Node(ctx); agent.AlertsDiffer != "" { // The results are of use without the warning.
+			c.warnf("%s A different voter may send the real alerts elsewhere.", agent.AlertsDiffer)
 		}
 		switch {
 		case len(answers) > 0:

@@ -161,6 +161,9 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if s.Node.NoAlerts != "" {
 		s.Notes = slices.Insert(s.Notes, 0, "alerts reach nobody: "+s.Node.NoAlerts)
 	}
+	for _, section := range s.Node.Overridden {
+		s.Notes = append(s.Notes, "the applied "+section+" section takes precedence over the section in the files of "+s.Node.Name)
+	}
 	s.noteSlowNodes()
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node.Unfolded {
 		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")

@@ -142,6 +142,8 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 		return "Stopped without a majority: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
 	case p.Code == health.CodeSecondCluster:
 		return p.Cause + ". " + p.Repair
+	case p.Code == health.CodeAlertsDiffer:
+		return join(" ", p.Cause, p.Repair)
 	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal || p.Code == health.CodeAmbiguous):
 		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}

@@ -26,7 +26,7 @@ func (w *problemWatcher) record(folded folds, c problemChange, now time.Time) {
 // recordChange adds the message about a change to its record, as part of a list. mu is held.
 func (w *problemWatcher) recordChange(c problemChange, now time.Time) {
 	if r, ok := w.addMessage(c, now); ok {
-		w.route(w.settings.destination(r)).sent = now
+		w.route(w.destination(r)).sent = now
 	}
 }
 

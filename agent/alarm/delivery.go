@@ -130,7 +130,7 @@ func (w *problemWatcher) startTransfers(position int, now time.Time) (notificati
 				t.tried = make(map[string]bool)
 				notifications = append(notifications, Notification{
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
-					Route:   w.settings.destination(r),
+					Route:   w.destination(r),
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
 					StillSilenced: m.Resolved && !m.Ending.JobIsGone() && w.isSilenced(r),
 				})

@@ -17,7 +17,7 @@ const relapseWindow = time.Hour
 func (w *problemWatcher) dueChanges(isSender bool, now time.Time) map[string][]problemChange {
 	changes := make(map[string][]problemChange)
 	add := func(c problemChange) {
-		route := w.settings.destination(c.record)
+		route := w.destination(c.record)
 		changes[route] = append(changes[route], c)
 	}
 	for key, o := range w.observations {

@@ -30,7 +30,7 @@ func (w *problemWatcher) continueAlert(s *series, f *fold, isSender bool, now ti
 		}
 	case isSender || f.record.By == w.cfg.Process:
 		w.addFoldMessage(f, observation{ending: f.ending}, now)
-		w.route(w.settings.destination(f.record)).sent = now
+		w.route(w.destination(f.record)).sent = now
 	}
 }
 

@@ -152,7 +152,7 @@ func (w *problemWatcher) openAlerts(all folds, s *series, now time.Time) {
 	for _, f := range s.alerts {
 		if f.isInUse() && !f.record.Open() {
 			w.openAlert(s, f, commonErrors(w.membersOf(f)), 0, now)
-			w.route(w.settings.destination(f.record)).sent = now
+			w.route(w.destination(f.record)).sent = now
 		}
 	}
 	w.recordFewest(s)

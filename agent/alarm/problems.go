@@ -27,6 +27,7 @@ type ProblemSettings struct {
 	HoldBack    time.Duration // how long a problem that has returned must be gone before its recovery is sent
 	Fold        bool          // the same problem of several hosts is one alert
 	Routes      []Route
+	Labels      map[string]map[string]string // of the jobs in this node's configuration, by name
 
 	// IsDefault is set for the default mail, which omits what hooks report. HasOnTrouble says whether that includes the
 	// problems of the cluster.
@@ -135,7 +136,7 @@ func (w *problemWatcher) dueNotifications(list health.List, position int, now ti
 		return nil, false
 	}
 	if len(w.settings.Routes) > 0 {
-		list.AddBlockedSteps(health.Routing{RouteOf: w.settings.RouteOf, IsMuted: w.isMuted})
+		list.AddBlockedSteps(health.Routing{RouteOf: w.routeOf, IsMuted: w.isMuted})
 	}
 	current, before := w.inputsOf(list, position), w.steady
 	if current == before.inputs && w.cfg.Clock.Now().Before(before.until) {

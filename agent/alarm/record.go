@@ -43,7 +43,7 @@ func (w *problemWatcher) problemRecord(key, route string) history.Alarm {
 
 // currentRecord returns the record of a problem for the route that matches it now. mu is held.
 func (w *problemWatcher) currentRecord(p *health.Problem) history.Alarm {
-	return w.problemRecord(p.Key, w.settings.RouteOf(p.Job))
+	return w.problemRecord(p.Key, w.routeOf(p.Job, p.Node))
 }
 
 // hasOpenRecord reports whether any route has an open record of a problem. mu is held.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -12,20 +14,48 @@ const defaultRoute = ""
 
 // Route sends the problems of some jobs to separate receivers.
 type Route struct {
-	Name  string
-	Jobs  []string      // patterns of job names
-	Group time.Duration // as in ProblemSettings
+	Name   string
+	Jobs   []string // patterns of job names
+	Labels map[string]string
+	Group  time.Duration // as in ProblemSettings
 }
 
-// RouteOf returns the name of the first route that matches a job. The result is "" if no route matches, and for the
-// problems of hosts, whose job is "".
-func (s *ProblemSettings) RouteOf(job string) string {
-	for _, route := range s.Routes {
-		if matchesAny(route.Jobs, job) {
+// routeOf returns the name of the first route that selects a job on a node. The result is "" if no route does, and for
+// the problems of hosts, whose job is "". mu is held.
+func (w *problemWatcher) routeOf(job, node string) string {
+	if job == "" {
+		return defaultRoute
+	}
+	var labels map[string]string
+	if slices.ContainsFunc(w.settings.Routes, func(r Route) bool { return len(r.Labels) > 0 }) {
+		labels = w.labelsOf(job, node)
+	}
+	for _, route := range w.settings.Routes {
+		if (jobset.Selection{Patterns: route.Jobs, Labels: route.Labels}).Matches(job, labels) {
 			return route.Name
 		}
 	}
 	return defaultRoute
+}
+
+// labelsOf returns the labels of a node's own job, or else those of the job in this node's configuration. mu is held.
+func (w *problemWatcher) labelsOf(job, node string) map[string]string {
+	if node != "" && node != w.cfg.Node() {
+		if labels, isOwn := hostjobs.LabelsOf(w.cfg.History.Host(node), job); isOwn {
+			return labels
+		}
+	}
+	return w.settings.Labels[job]
+}
+
+// currentRoute returns the route that now selects the job of a record. The job may have been renamed since the record was
+// written. mu is held.
+func (w *problemWatcher) currentRoute(r *history.Alarm) string {
+	id, _ := recordIDOf(r)
+	if p := w.observations[id.key].problem; p != nil {
+		return w.routeOf(p.Job, p.Node)
+	}
+	return w.routeOf(r.Subject.Job, r.Subject.Node)
 }
 
 func matchesAny(patterns []string, job string) bool {
@@ -50,19 +80,19 @@ func (s *ProblemSettings) hasRoute(name string) bool {
 }
 
 // destination returns the route that receives the messages of a record. If the record's own route was removed or
-// renamed, the job's current route takes its place.
-func (s *ProblemSettings) destination(r history.Alarm) string {
-	if id, _ := recordIDOf(&r); s.hasRoute(id.route) {
+// renamed, the job's current route takes its place. mu is held.
+func (w *problemWatcher) destination(r history.Alarm) string {
+	if id, _ := recordIDOf(&r); w.settings.hasRoute(id.route) {
 		return id.route
 	}
-	return s.RouteOf(r.Subject.Job)
+	return w.currentRoute(&r)
 }
 
 // isRerouted reports whether a different route has taken over the problem of a record, because the routes have
 // changed. mu is held.
 func (w *problemWatcher) isRerouted(r history.Alarm) bool {
 	id, _ := recordIDOf(&r)
-	route := w.settings.RouteOf(r.Subject.Job)
+	route := w.currentRoute(&r)
 	if route == id.route || id.isFold() { // The members of a folded alert move to a new alert by themselves.
 		return false
 	}

@@ -102,3 +102,25 @@ func TestRecordOfVersion060BelongsToTheDefaultRoute(t *testing.T) {
 	w.list.Problems = nil
 	w.expect(time.Minute, "a -x -x@db")
 }
+
+func TestRouteSelectsByLabelsAndNames(t *testing.T) {
+	data := map[string]string{"team": "data"}
+	w := newProblemWorld(t, "a", ProblemSettings{Labels: map[string]map[string]string{"db-dump": data, "x": data}})
+	w.reloadRoutes(Route{Name: "both", Jobs: []string{"db-*"}, Labels: data}, Route{Name: "data", Labels: data})
+	w.fail("db-dump")
+	w.fail("db-other")
+	w.fail("x")
+	w.expect(time.Minute, "a +db-other +db-dump@both +x@data")
+}
+
+func TestRenamedJobKeepsTheRemindersOfItsRoute(t *testing.T) {
+	data := map[string]string{"team": "data"}
+	w := newProblemWorld(t, "a", ProblemSettings{RemindAfter: 5 * time.Minute, Labels: map[string]map[string]string{"x": data}})
+	route := Route{Name: "data", Labels: data}
+	w.reloadRoutes(route)
+	problem := w.fail("x")
+	w.expect(time.Minute, "a +x@data")
+	problem.Job, w.onProblem.Labels = "y", map[string]map[string]string{"y": data}
+	w.reloadRoutes(route)
+	w.expect(5*time.Minute, "a *y@data")
+}

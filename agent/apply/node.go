@@ -34,6 +34,9 @@ type Config struct {
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
+	// PreviousMembers returns the members that run version 0.10.
+	PreviousMembers func() []string
+
 	// Try loads the host's files together with the files of a version, without putting them into effect. The version
 	// may be nil.
 	Try func(*config.Bundle) (*config.Config, config.Diagnostics)

@@ -50,9 +50,10 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 	n.config.Store(&config.Config{Apply: &config.Apply{Cluster: "prod", Keys: []config.Signer{{Key: key.PublicKey()}}}})
 	n.Node = New(Config{
 		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
-		ClusterID: func() string { return "" },
-		NoVote:    func() bool { return false },
-		Cluster:   func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
+		ClusterID:       func() string { return "" },
+		PreviousMembers: func() []string { return nil },
+		NoVote:          func() bool { return false },
+		Cluster:         func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
 		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
 			if q.Offset < 0 {
 				return Reply{Bundle: n.offered}, nil
@@ -228,4 +229,14 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 	if err := damaged.follow(t.Context(), current); err != nil || must(damaged.Files()).Version != 22 {
 		t.Errorf("it is not repaired: %v", err)
 	}
+}
+
+func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
+	t.Parallel()
+	n := &Node{cfg: Config{PreviousMembers: func() []string { return []string{"old"} }}}
+	files := func(text string) *config.Bundle {
+		return &config.Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
+	}
+	require.ErrorIs(t, n.checkPreviousMembers(files("onProblem: {}")), ErrPreviousMember)
+	require.NoError(t, n.checkPreviousMembers(files("jobs: []")))
 }

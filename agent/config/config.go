@@ -49,6 +49,8 @@ type Config struct {
 	OnTrouble *report.Hooks // of the cluster; nil: no reports
 	OnProblem *OnProblem    // nil: no reports
 
+	// Alerts describes the sections that result in OnProblem and Heartbeat. A worker has the applied sections only here.
+	Alerts AlertSections
 	// AlertsOff is set if there is an onProblem section without receivers.
 	AlertsOff bool
 	// HasSendmail says whether the machine had a sendmail program when the configuration was loaded.

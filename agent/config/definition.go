@@ -73,8 +73,8 @@ func IsInformational(key string) bool {
 	return k != nil && k.info
 }
 
-// Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret
-// files or variables, so it gives the same result on every machine. The result is nil if there are errors.
+// Define reads the jobs of a configuration. It checks only the sections for alerts besides, and does not look at
+// accounts, secret files or variables, so it gives the same result on every machine. The result is nil if there are errors.
 func Define(sources Sources) ([]Definition, Diagnostics) {
 	sources.RefuseAmbiguous = true
 	l := newPortableLoader(sources)
@@ -170,7 +170,11 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	if l.full {
 		return nil, l.result(pos{})
 	}
-	jobs, _, _ := l.gather(roots)
+	jobs, all, _ := l.gather(roots)
+	l.readAlertSections(all)
+	if l.sources.Alerts != nil {
+		*l.sources.Alerts = l.describeAlerts(all)
+	}
 	l.jobs.read(jobs)
 	if l.errors > 0 {
 		return nil, l.result(pos{})

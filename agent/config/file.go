@@ -299,6 +299,13 @@ func (r *fileReader) fill(f *file, root *node) {
 			if len(own.entries) > 0 {
 				f.ownDefaults = &entry{e.key, e.pos, own}
 			}
+		case f.src.bundle != nil && slices.Contains(alertKeys, e.key):
+			secretAt := f.src.secretAt
+			if c.check(e.value, k) {
+				r.refuseWrittenSecrets(&e)
+			}
+			f.src.secretAt = secretAt // The errors replace the warning about a secret.
+			f.sections = append(f.sections, e)
 		default:
 			if k == webKeys {
 				e.value = convertTokens(e.value)

@@ -23,6 +23,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.inputs = old.inputs
 	out.JobFiles = old.JobFiles
 	out.overrides = old.overrides
+	out.keepAppliedAlerts(old)
 
 	files := slices.Concat(c.Files, old.Files)
 	slices.Sort(files)
@@ -33,6 +34,17 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 		out.OnTrouble = old.OnTrouble
 	}
 	return &out
+}
+
+// keepAppliedAlerts lets the applied sections of old override those of c, which was loaded without applied files.
+func (c *Config) keepAppliedAlerts(old *Config) {
+	c.Alerts = slices.Concat(c.Alerts, old.Alerts.applied())
+	if c.Alerts.Effective("onProblem").Applied {
+		c.OnProblem, c.AlertsOff = old.OnProblem, old.AlertsOff
+	}
+	if c.Alerts.Effective("heartbeat").Applied {
+		c.Heartbeat = old.Heartbeat
+	}
 }
 
 // sameNode reports whether two cluster sections, which may be nil, give the node the same name and tags.

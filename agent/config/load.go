@@ -61,6 +61,9 @@ type Sources struct {
 	// Reading is called once for each path of Config.Files, before it is read. It may be nil.
 	Reading func(path string)
 
+	// Alerts, unless it is nil, receives the sections onProblem and heartbeat that Define or Pack finds.
+	Alerts *AlertSections
+
 	// Retain keeps the text of the files in the Config, for Config.Definitions.
 	Retain bool
 
@@ -125,6 +128,8 @@ type loader struct {
 	cfg       *Config // the result so far
 	inputs    inputFiles
 	clusterAt pos // of the key cluster
+
+	overridden []entry // the host's sections that applied sections replace
 }
 
 func newLoader(sources Sources) *loader {
@@ -177,6 +182,11 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 				continue
 			}
 			if first := all.find(e.key); first != nil {
+				if overrides(&e, first) {
+					l.overridden = append(l.overridden, *first)
+					*first = e
+					continue
+				}
 				// "cluster init" writes dataDir into a file of its own, and a provisioning script may set it again.
 				if e.key == "dataDir" && samePath(first.value.text, e.value.text) {
 					continue
@@ -227,9 +237,8 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
-	cfg.Heartbeat = readHeartbeat(l.decoder, all)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
-	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
+	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, mappingOf(pos{}, slices.Concat(all.entries, l.overridden)...))
 	l.jobs.withheldEnv = slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...)))
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)

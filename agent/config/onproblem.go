@@ -23,18 +23,38 @@ type OnProblem struct {
 // IsConfigured reports whether the files name receivers for problems. p may be nil.
 func (p *OnProblem) IsConfigured() bool { return p != nil && !p.IsDefault }
 
-// readAlerts reads onProblem, or sets its default. Workers have no default, because the voters cover their hosts. The
-// role has been read.
+// readAlerts reads onProblem and heartbeat, or sets the default of onProblem. Workers have no default, and do not use
+// applied sections, because the voters cover their hosts. The role has been read.
 func (l *loader) readAlerts(all *node) {
 	cfg := l.cfg
 	cfg.HasSendmail = l.host.HasSendmail()
-	if section := all.get("onProblem"); section != nil {
-		cfg.OnProblem = readOnProblem(l.decoder, section)
-		cfg.AlertsOff = cfg.OnProblem == nil
-	} else if cfg.HasSendmail && !cfg.Role.Worker && !cfg.Confined {
+	isWorker := cfg.Role.Worker || cfg.Confined
+	cfg.Alerts = l.describeAlerts(all)
+	if isWorker {
+		all.entries = slices.DeleteFunc(all.entries, func(e entry) bool { return slices.Contains(alertKeys, e.key) && isApplied(&e) })
+	}
+	l.readAlertSections(all)
+	if !isWorker {
+		l.readAlertSecrets(all)
+	}
+	if all.get("onProblem") == nil && cfg.HasSendmail && !isWorker {
 		cfg.OnProblem = &OnProblem{Hooks: &report.Hooks{AccountMail: true}, Fold: true, IsDefault: true}
 	}
 	l.warnOfClusterReports(all)
+}
+
+// readAlertSections reads the sections onProblem and heartbeat that are among the top-level keys.
+func (l *loader) readAlertSections(all *node) {
+	cfg := l.cfg
+	if e := all.find("onProblem"); e != nil {
+		if isApplied(e) {
+			l.appliedBy = all.get("apply")
+			defer func() { l.appliedBy = nil }()
+		}
+		cfg.OnProblem = readOnProblem(l.decoder, e.value)
+		cfg.AlertsOff = cfg.OnProblem == nil
+	}
+	cfg.Heartbeat = readHeartbeat(l.decoder, all)
 }
 
 // markReportedEvents sets Job.Reported. A shared job may run on a node without sendmail, so its cron mail does not count.
@@ -113,7 +133,7 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 
 // warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.
 func (l *loader) warnOfClusterReports(all *node) {
-	for _, key := range []string{"onProblem", "heartbeat"} {
+	for _, key := range alertKeys {
 		if e := all.find(key); e != nil && l.cfg.Confined {
 			l.warn(e.pos, key, "a confined worker does not send "+spell(e.value, key), "set this key on the voters, which also cover this host")
 		}

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -18,9 +20,24 @@ var routeName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
 // Route is an entry of onProblem.routes.
 type Route struct {
-	Name  string
-	Jobs  []string // patterns of job names
+	Name string
+	jobset.Selection
 	Hooks *report.Hooks
+}
+
+// RouteOf returns the name of the first route that selects a job, or "" for onProblem.report.
+func RouteOf(routes []Route, job string, labels map[string]string) string {
+	for _, r := range routes {
+		if r.Matches(job, labels) {
+			return r.Name
+		}
+	}
+	return ""
+}
+
+// RouteOf is like the function RouteOf. isSent is false if the job is listed in onProblem.except.
+func (s AlertSection) RouteOf(job *jobspec.Job) (route string, isSent bool) {
+	return RouteOf(s.Routes, job.Name, job.Labels), !jobset.MatchAny(s.Except, job.Name)
 }
 
 // Receivers returns the receivers of a route, or nil if the route does not exist. The name "" selects
@@ -64,12 +81,27 @@ func readRoutes(d *decoder, n *node) (routes []Route) {
 	return routes
 }
 
-func readRoute(d *decoder, n *node, key string) Route {
+// routeSelection reads a route without its receivers.
+func routeSelection(d *decoder, n *node, key string) Route {
 	jobs := n.get("jobs")
 	if count := len(jobs.elements()); jobs.is(list) && (count == 0 || count > maxRouteJobs) {
 		d.fail(jobs.pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
 	}
-	route := Route{Name: n.str("name"), Jobs: jobPatterns(d.collector, jobs, key+".jobs"), Hooks: d.hooks(key, n)}
+	for _, label := range n.get("labels").members() {
+		if label.value.blank() {
+			d.fail(label.pos, key+".labels."+label.key, "the label "+quote(label.key)+" has no value", "write the value that the jobs have")
+		}
+	}
+	if jobs == nil && len(n.get("labels").members()) == 0 {
+		d.fail(n.pos, key, "the route "+quote(n.str("name"))+" selects no jobs", "set labels, jobs, or both")
+	}
+	selection := jobset.Selection{Patterns: jobPatterns(d.collector, jobs, key+".jobs"), Labels: d.labels(n.get("labels"), key+".labels")}
+	return Route{Name: n.str("name"), Selection: selection}
+}
+
+func readRoute(d *decoder, n *node, key string) Route {
+	route := routeSelection(d, n, key)
+	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.errors == 0 { // after an error, the receiver may only be malformed
 		d.fail(n.pos, key+".report", "the route "+quote(route.Name)+" has no receiver", "add a receiver, such as slack or mail, under its report key")
 	}

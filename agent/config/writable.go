@@ -113,7 +113,7 @@ func (b *jobBuilder) disableIfWritable() {
 // refusalIfWritable returns why a shell report must not run, or "". The report stays in place, because it is part of the
 // job-set ID.
 func (d *decoder) refusalIfWritable(n *node, key string) string {
-	path := d.disk.writableIn(n)
+	path := cmp.Or(d.disk.writableIn(n), d.disk.writableIn(d.appliedBy))
 	if path == "" {
 		return ""
 	}

@@ -87,3 +87,12 @@ func TestStartingAgentRunsNothingFromWritableFile(t *testing.T) {
 	assert.Contains(t, cfg.OnProblem.Hooks.Shell.Refusal, "open.yaml", "refusal of the shell report")
 	assert.Equal(t, load(nil).JobSetID, cfg.JobSetID, "job-set ID")
 }
+
+func TestWritableApplySectionDisablesAnAppliedShellReport(t *testing.T) {
+	files := map[string]string{"a.yaml": "dataDir: /data\napply: {signers: signers}\n", "signers": ""}
+	dir := reachableDirectory(t, files, map[string]fs.FileMode{"conf/a.yaml": 0o666})
+	applied := &Bundle{Version: 1, Files: map[string][]byte{"a.yaml": []byte(shellAlert)}}
+	cfg, diags := Load(Sources{Dirs: []string{dir}, Host: testHost{root: true}, Starting: true, Applied: func(string) (*Bundle, error) { return applied, nil }})
+	require.NotNil(t, cfg, "%v", diags)
+	assert.NotEmpty(t, cfg.OnProblem.Hooks.Shell.Refusal, "refusal of the shell report")
+}

@@ -17,13 +17,7 @@ const shownFirings = 3
 // secrets get one only if secrets is true.
 func Definition(d config.Definition, now time.Time, salt string, secrets bool) api.Definition {
 	j := d.Job
-	out := api.Definition{Name: j.Name, Chain: j.Name, Values: make([]api.DefinedValue, len(d.Settings))}
-	for i, s := range d.Settings {
-		out.Values[i] = api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}
-		if secrets || !s.Secret {
-			out.Values[i].Sum = s.Sum(salt)
-		}
-	}
+	out := api.Definition{Name: j.Name, Chain: j.Name, Values: definedValues(d.Settings, salt, secrets)}
 	for j.Enabled && len(j.After) == 0 && len(out.Next) < shownFirings {
 		now = j.Schedule.Next(now, j.Location)
 		if now.IsZero() {
@@ -32,4 +26,15 @@ func Definition(d config.Definition, now time.Time, salt string, secrets bool) a
 		out.Next = append(out.Next, api.At(now))
 	}
 	return out
+}
+
+func definedValues(settings []config.Setting, salt string, secrets bool) []api.DefinedValue {
+	values := make([]api.DefinedValue, len(settings))
+	for i, s := range settings {
+		values[i] = api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}
+		if secrets || !s.Secret {
+			values[i].Sum = s.Sum(salt)
+		}
+	}
+	return values
 }

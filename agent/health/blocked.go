@@ -116,7 +116,8 @@ func (c *chainLink) blockedKey() string { return Key(api.ConditionBlocked, c.nam
 
 // Routing says who hears about a problem.
 type Routing struct {
-	RouteOf func(job string) string
+	// RouteOf returns the route of a job. host is as in api.Job.
+	RouteOf func(job, host string) string
 	// IsMuted reports whether a silence or onProblem.except covers a problem.
 	IsMuted func(*Problem) bool
 }
@@ -137,13 +138,13 @@ func (l *List) AddBlockedSteps(r Routing) {
 // problemsOf returns a problem for the first step of each route that does not hear about the cause. The problem lists the
 // route's other steps.
 func (r Routing) problemsOf(cause *chainLink, steps []*chainLink) (problems []Problem) {
-	informed := []string{r.RouteOf(cause.name)}
+	informed := []string{r.RouteOf(cause.name, cause.host)}
 	if cause.blocking.Code == api.CodeHostDown { // The problem of the missing host has no job.
-		informed = append(informed, r.RouteOf(""))
+		informed = append(informed, r.RouteOf("", ""))
 	}
 	first := make(map[string]int) // the index in problems, by route
 	for _, step := range steps {
-		route := r.RouteOf(step.name)
+		route := r.RouteOf(step.name, step.host)
 		if slices.Contains(informed, route) {
 			continue
 		}

@@ -8,3 +8,12 @@ type planningFlag bool
 
 // MarshalJSON implements json.Marshaler.
 func (planningFlag) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
+
+// upgradedFlag is always true in the JSON of this version. After decoding, it is false only for a report of version 0.10.
+type upgradedFlag bool
+
+// MarshalJSON implements json.Marshaler.
+func (upgradedFlag) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
+
+// IsOfPrevious reports whether a decoded report was written by version 0.10.
+func (r *SelfReport) IsOfPrevious() bool { return !bool(r.Upgraded) }

@@ -23,9 +23,13 @@ type SelfReport struct {
 	// NoRemoteStart is set if web.remoteStart is off.
 	NoRemoteStart bool         `json:"no_remote_start,omitempty"`
 	Planning      planningFlag `json:"planning"`
+	Upgraded      upgradedFlag `json:"upgraded"`
 
 	// OnProblem lets the other nodes hold back their default mail even while this node is down.
 	OnProblem Section `json:"on_problem,omitempty"`
+
+	// Alerts is zero on a worker.
+	Alerts AlertDigest `json:"alerts,omitzero"`
 
 	// Outdated is set by the reader if the node should have repeated its problems by now.
 	Outdated bool `json:"-"`
@@ -160,6 +164,9 @@ func (r *SelfReport) Outline() string {
 		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
 			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero())
 	}
+	if r.Alerts.Difference != "" {
+		fmt.Fprintln(&outline, CodeAlertsDiffer)
+	}
 	if r.NoRemoteStart {
 		fmt.Fprintln(&outline, "no remote start")
 	}
@@ -186,6 +193,10 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		return true
 	}
 	short := SelfReport{Tags: r.Tags, OnProblem: r.OnProblem, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
+	short.Alerts = r.Alerts
+	if r.Alerts != (AlertDigest{}) {
+		fits(r.Alerts) // It takes room from the rest.
+	}
 	omitted := false
 	for _, p := range r.Troubles {
 		if fits(p) {

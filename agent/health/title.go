@@ -48,6 +48,7 @@ var troubleTitles = map[string]titles{
 	CodeReload:            {"The configuration of HOST failed to load", "The configuration of HOST loads again"},
 	CodeApply:             {"The applied jobs are not in effect on HOST", "The applied jobs are in effect on HOST"},
 	CodeAmbiguous:         {"The configuration of HOST is ambiguous", "The configuration of HOST is no longer ambiguous"},
+	CodeAlertsDiffer:      {"The voters have different settings for alerts", "The voters have the same settings for alerts again"},
 	CodeCluster:           {"Node HOST cannot work with the cluster", "Node HOST works with the cluster again"},
 	CodeSignal:            {"Node HOST cannot stop job processes", "Node HOST is able to stop job processes again"},
 	CodeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},

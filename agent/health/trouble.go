@@ -27,7 +27,8 @@ const (
 	CodeClock   = "clock"   // also for a job that a wrong clock has stopped
 	CodeSignal  = "cannot-signal"
 
-	CodeAmbiguous = "ambiguous-setting"
+	CodeAmbiguous    = "ambiguous-setting"
+	CodeAlertsDiffer = "alerts-differ"
 
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"

@@ -84,7 +84,8 @@ func (r *SelfReporter) publish() {
 	known := json.Unmarshal(annotation.Data, &before) == nil
 	var wait time.Duration
 	switch {
-	case !known, report.Outline() != before.Outline(), !slices.Equal(report.Tags, before.Tags), report.OnProblem != before.OnProblem:
+	case !known, report.Outline() != before.Outline(), !slices.Equal(report.Tags, before.Tags), report.OnProblem != before.OnProblem,
+		report.Alerts != before.Alerts:
 	case !bytes.Equal(data, annotation.Data):
 		wait = rewordAfter
 	case report.Outline() != "":

@@ -121,6 +121,22 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 	return status, true
 }
 
+// LabelsOf returns the labels of a host's own job, and reports whether the host has published such a job. It is much
+// faster than Find.
+func LabelsOf(host history.Host, name string) (map[string]string, bool) {
+	var s struct {
+		Labels map[string]string `json:"labels"`
+	}
+	annotation, _, found := host.Current(summaryKind, name)
+	if !found || json.Unmarshal(annotation.Data, &s) != nil {
+		return nil, false
+	}
+	if jobset.CheckLabels(s.Labels) != nil {
+		return nil, true
+	}
+	return s.Labels, true
+}
+
 // maxFormerNames bounds the work that a summary from a confined worker can cause.
 const maxFormerNames = 16
 

@@ -52,7 +52,7 @@ type controlRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	peers      *peer.Client
 	actions    actionLog
-	sendTests  func(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error)
+	sendTests  func(ctx context.Context, job *jobspec.Job, node string, withRoute bool) ([]api.ReportAnswer, error)
 }
 
 // dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.

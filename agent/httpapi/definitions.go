@@ -10,6 +10,8 @@ import (
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -29,6 +31,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 			return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 		})
 		out.Project = cfg.Project()
+		out.Alerts = &api.Alerts{Sections: describe.AlertSections(cfg.Alerts, out.Salt, secrets), Jobs: h.labelledJobs(cfg)}
 		for _, j := range cfg.Jobs {
 			if out.Apply && j.Version == 0 {
 				out.HostJobs = append(out.HostJobs, j.Name)
@@ -45,6 +48,20 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 		}
 		return api.Marshal(out)
 	})
+}
+
+// labelledJobs returns the value of api.Alerts.Jobs.
+func (h *jobRoutes) labelledJobs(cfg *config.Config) []api.LabelledJob {
+	jobs := each(cfg.Jobs, func(j *jobspec.Job) api.LabelledJob { return api.LabelledJob{Name: j.Name, Labels: j.Labels} })
+	listed := make(map[string]bool)
+	for _, other := range h.catalog.OfOtherHosts() {
+		j := other.Job
+		if key := strings.Join(append(jobset.Pairs(j.Labels), j.Name), "\n"); !listed[key] {
+			listed[key] = true
+			jobs = append(jobs, api.LabelledJob{Name: j.Name, Labels: j.Labels, Remote: true})
+		}
+	}
+	return jobs
 }
 
 // definition serves the keys of one job. A token for some jobs gets no values of reports: they often come from

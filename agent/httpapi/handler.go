@@ -34,7 +34,7 @@ type Config struct {
 	Events      *Events
 	Log         *logging.Log
 	Metrics     func(exposition.Format) ([]byte, error)
-	TestReports func(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error)
+	TestReports func(ctx context.Context, job *jobspec.Job, node string, withRoute bool) ([]api.ReportAnswer, error)
 	MaxStreams  int // how many event streams may be open; 0 is half of the connections
 }
 

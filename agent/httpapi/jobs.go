@@ -60,6 +60,10 @@ func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) er
 		delayed.Running = answer.Running // which may include other nodes
 		answer.ScheduledIn, answer.NextIn = inspect.ScheduledIn(&delayed, now), inspect.NextIn(&delayed, now)
 	}
+	section := h.local.Config().Alerts.Effective("onProblem")
+	if route, isSent := section.RouteOf(job.Job); isSent && len(section.Routes) > 0 {
+		answer.Route = &route
+	}
 	return w.json(answer)
 }
 

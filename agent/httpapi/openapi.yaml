@@ -256,6 +256,53 @@ paths:
                         confined: {type: boolean}
                   host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
                   project: {type: string, description: The `project` of the applied version.}
+                  alerts:
+                    type: object
+                    description: The sections `onProblem` and `heartbeat`, and the jobs that routes can select.
+                    additionalProperties: false
+                    properties:
+                      sections:
+                        type: array
+                        description: An applied section follows the host's own section with the same key, and takes precedence.
+                        items:
+                          type: object
+                          required: [key, values]
+                          additionalProperties: false
+                          properties:
+                            key: {type: string, description: "`onProblem` or `heartbeat`."}
+                            applied: {type: boolean}
+                            values:
+                              type: array
+                              description: As for a job.
+                              items:
+                                type: object
+                                required: [key, text]
+                                additionalProperties: false
+                                properties:
+                                  key: {type: string}
+                                  text: {type: string}
+                                  secret: {type: boolean}
+                                  sum: {type: string}
+                            routes:
+                              type: array
+                              items:
+                                type: object
+                                required: [name]
+                                additionalProperties: false
+                                properties:
+                                  name: {type: string}
+                                  jobs: {type: array, items: {type: string}}
+                                  labels: {type: object, additionalProperties: {type: string}}
+                      jobs:
+                        type: array
+                        items:
+                          type: object
+                          required: [name]
+                          additionalProperties: false
+                          properties:
+                            name: {type: string}
+                            labels: {type: object, additionalProperties: {type: string}}
+                            remote: {type: boolean, description: The job belongs to a different host.}
                   jobs:
                     type: array
                     items:
@@ -1086,7 +1133,7 @@ paths:
       operationId: testReports
       tags: [jobs]
       summary: Send a test to each receiver of the job's reports.
-      description: The job does not run. It takes up to a minute, until all receivers have answered.
+      description: Unless the token is limited to some jobs, the job's route of `onProblem` is tested too. The job does not run. It takes up to a minute, until all receivers have answered.
       parameters:
         - {name: node, in: query, description: "The node that sends the test. By default, those that would send the real report.", schema: {type: string}}
       responses:
@@ -1937,6 +1984,8 @@ components:
         log_blocked: {type: boolean, description: The log or the forwarded output of jobs cannot be written at present.}
         too_many_host_jobs: {type: boolean, description: "The agent has reached its limit for the hosts' own jobs, so further ones are unknown to it."}
         unfolded: {type: boolean, description: "The agent has `onProblem`, but not `onProblem.fold`."}
+        alerts_differ: {type: string, description: "How the voters' settings for alerts differ. It is set before the difference becomes a problem."}
+        overridden: {type: array, description: "The sections of the host's own files that the applied files replace.", items: {type: string}}
         no_alerts: {type: string, description: "Why problems are not sent to anyone. Absent if a node sends them, and on a confined worker."}
         undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}}
     Undelivered:
@@ -2699,6 +2748,7 @@ components:
         remote: {type: boolean, description: "The host is not the answering node, so command is empty and parameters are absent."}
         crontab: {type: boolean, description: The job is an entry of the host's crontabs.}
         delay: {type: number, description: "Seconds by which splay delays scheduled starts on delay_node or the host, or else on the answering node. scheduled_in includes it."}
+        route: {type: string, description: "The route of `onProblem` that gets the job's problems, or an empty text for `onProblem.report`. Only in the response about one job, if the agent has routes."}
         delay_node: {type: string, description: "The node to which delay applies, if the parameter node has selected it for a shared job."}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode, Local]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}

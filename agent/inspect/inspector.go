@@ -9,6 +9,7 @@ package inspect
 
 import (
 	"context"
+	"crypto/rand"
 	"slices"
 	"time"
 
@@ -58,6 +59,7 @@ type Inspector struct {
 	clock     *wallclock.Clock
 	runTimes  runTimes
 	cache     cache
+	alerts    alertWatch
 	started   time.Time // by the monotonic clock
 	startedAt time.Time // by the wall clock
 }
@@ -66,7 +68,7 @@ type Inspector struct {
 func New(c Config) *Inspector {
 	return &Inspector{
 		cfg: c, local: c.Local(), disputes: &disputes{local: c.Local(), peers: c.Peers}, runTimes: runTimes{archive: c.Archive},
-		clock: c.Clock, started: time.Now(), startedAt: c.Clock.Now(),
+		alerts: alertWatch{salt: rand.Text()}, clock: c.Clock, started: time.Now(), startedAt: c.Clock.Now(),
 	}
 }
 

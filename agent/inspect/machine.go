@@ -34,6 +34,9 @@ func (in *Inspector) Machine() api.Node {
 	if !in.cfg.Current().Confined { // A confined worker does not learn the settings of the voters.
 		out.NoAlerts = in.cfg.WhyNoAlerts()
 	}
+	comparison, _ := in.compareAlerts(in.snapshot().findVoters())
+	out.AlertsDiffer = comparison.Difference
+	out.Overridden = in.cfg.Current().Alerts.Overridden()
 	return out
 }
 

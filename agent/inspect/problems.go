@@ -103,6 +103,7 @@ func (s *snapshot) troubles() health.List {
 			list.Add(health.MemberTroubles(&cluster)...)
 		}
 		list.Add(health.WorkerTroubles(&cluster)...)
+		s.addAlertsDiffer(&list)
 		list.Add(health.FailingHostTroubles(s.jobsOfFailingHosts())...)
 	}
 	list.Add(s.endingDateFiles(false)...)

@@ -19,6 +19,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 	s := in.snapshot()
 	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
 	report.OnProblem = onProblemSection(in.local.Config())
+	report.Alerts = s.alertDigest()
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}

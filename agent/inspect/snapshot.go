@@ -104,7 +104,12 @@ func (s *snapshot) knowsMembers() bool {
 	return !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.TagsUnknown })
 }
 
-func (s *snapshot) findHosts() []health.Host {
+func (s *snapshot) findHosts() []health.Host { return s.findSomeHosts(true) }
+
+// findVoters returns this node and the other voters. It does not read the reports of the workers, who may be many.
+func (s *snapshot) findVoters() []health.Host { return s.findSomeHosts(false) }
+
+func (s *snapshot) findSomeHosts(withWorkers bool) []health.Host {
 	self := health.Host{Name: s.runs.Node}
 	if s.view == nil {
 		return []health.Host{self}
@@ -116,6 +121,7 @@ func (s *snapshot) findHosts() []health.Host {
 	if lease := s.view.Lease(); lease != nil {
 		others = leaseHosts(lease)
 	}
+	others = slices.DeleteFunc(others, func(h health.Host) bool { return h.Worker && !withWorkers })
 	for i := range others {
 		host := &others[i]
 		report, known := hostjobs.ReportOf(s.cfg.History.Host(host.Name))
@@ -125,6 +131,7 @@ func (s *snapshot) findHosts() []health.Host {
 		if host.Down || !report.Outdated {
 			host.Report = report
 		}
+		host.Report.Alerts = report.Alerts // A node without problems does not repeat its report.
 		if known && host.TagsUnknown {
 			host.Tags = report.Tags
 			host.TagsUnknown = false

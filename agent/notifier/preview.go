@@ -25,7 +25,7 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 	hookTakesPrecedence := len(previews) > 0 && !cfg.OnProblem.IsConfigured()
 	if becomesProblem(cfg.OnProblem, e.Run) && !hookTakesPrecedence {
 		notification := notificationOfFailure(e.Run)
-		notification.Route = ProblemSettings(cfg).RouteOf(e.Run.Job)
+		notification.Route = config.RouteOf(cfg.OnProblem.Routes, e.Run.Job, e.Job.Labels)
 		sender.preview(cfg.OnProblem.Receivers(notification.Route), sender.aboutProblem(notification, e.Job))
 	}
 	_ = reporter.Stop(ctx) // nothing was queued

@@ -17,7 +17,13 @@ func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace, Fold: p.Fold}
 	settings.IsDefault, settings.HasOnTrouble = p.IsDefault, cfg.OnTrouble != nil
 	for _, route := range p.Routes {
-		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Jobs, Group: route.Hooks.Group})
+		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Patterns, Labels: route.Labels, Group: route.Hooks.Group})
+	}
+	settings.Labels = make(map[string]map[string]string)
+	for _, job := range cfg.Jobs {
+		if job.Labels != nil {
+			settings.Labels[job.Name] = job.Labels
+		}
 	}
 	return settings
 }

@@ -32,9 +32,18 @@ func receiversOf(job *jobspec.Job, hook report.Hook) *report.Hooks {
 }
 
 // Sample sends a report that is marked as a test from this node to the receivers of a job's hook, or to the receivers
-// of onProblem and all its routes if job is nil. It returns what they answered.
+// of onProblem and all its routes if job is nil. For a job, the hook onProblem stands for the job's route. It returns
+// what the receivers answered.
 func (r Sender) Sample(ctx context.Context, job *jobspec.Job, hook report.Hook) []api.ReportAnswer {
 	id := fmt.Sprintf("test-%08x", rand.Uint32()) //nolint:gosec // not a secret
+	if job != nil && hook == report.OnProblem {
+		cfg := r.Config()
+		route, isSent := cfg.Alerts.Effective("onProblem").RouteOf(job)
+		if !isSent || !cfg.OnProblem.IsConfigured() {
+			return nil
+		}
+		return r.try(ctx, cfg.OnProblem.Receivers(route), r.sampleProblem(route, id))
+	}
 	if job != nil {
 		return r.try(ctx, receiversOf(job, hook), r.sampleOfJob(job, hook, id))
 	}

@@ -1,6 +1,7 @@
 package notifier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,12 +31,17 @@ type Tester struct {
 }
 
 // Test tests each hook of a job, or onProblem if job is nil. node, unless it is "", replaces the nodes that would send.
-// It returns an error if no node that may send one of the reports can be asked.
-func (t Tester) Test(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error) {
+// withRoute adds the job's route of onProblem. Test returns an error if no node that may send one of the reports can be
+// asked.
+func (t Tester) Test(ctx context.Context, job *jobspec.Job, node string, withRoute bool) ([]api.ReportAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, testLimit)
 	defer cancel()
 	all := []api.ReportAnswer{}
-	for _, hook := range t.hooksToTest(job, node) {
+	hooks := t.hooksToTest(job, node)
+	if job != nil && withRoute && !t.Sender.Config().Confined { // A confined worker cannot ask the voters.
+		hooks = slices.Concat(hooks, t.hooksToTest(nil, node))
+	}
+	for _, hook := range hooks {
 		senders := []string{node}
 		if node == "" {
 			senders = t.sendersOf(job, hook)
@@ -45,7 +51,10 @@ func (t Tester) Test(ctx context.Context, job *jobspec.Job, node string) ([]api.
 			answers = t.Sender.Sample(ctx, job, hook)
 		}
 		if len(answers) == 0 && untested != "" {
-			return nil, errors.New(untested)
+			if hook != report.OnProblem || len(all) == 0 {
+				return nil, errors.New(untested)
+			}
+			all[0].Untested = cmp.Or(all[0].Untested, "the job's route: "+untested) // The answers of its hooks still count.
 		}
 		for _, answer := range answers {
 			answer.Untested = untested
@@ -75,7 +84,7 @@ func isSentByReportingNode(hook report.Hook) bool {
 
 // maySendLater reports whether this node can become the sender of a hook, so that its sample is worth something.
 func maySendLater(job *jobspec.Job, hook report.Hook) bool {
-	return job == nil || !job.Excluded || isSentByReportingNode(hook)
+	return hook == report.OnProblem || !job.Excluded || isSentByReportingNode(hook)
 }
 
 // sendersOf returns the nodes that would send a hook now.
@@ -83,7 +92,7 @@ func (t Tester) sendersOf(job *jobspec.Job, hook report.Hook) []string {
 	view := t.View()
 	sender := t.Sender.Node()
 	switch {
-	case job == nil:
+	case hook == report.OnProblem:
 		sender = t.ProblemSender()
 	case view == nil, job.Local:
 	case !view.ElectLeader(), job.ClusterPolicy == election.EveryNode:

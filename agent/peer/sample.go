@@ -21,8 +21,10 @@ const sampleTimeout = 45 * time.Second
 type sampleRequest struct {
 	Job  string      `json:"job,omitempty"` // "": onProblem
 	Hook report.Hook `json:"hook"`
-	ID   string      `json:"id,omitempty"`   // identifies the test
-	Poll bool        `json:"poll,omitempty"` // only ask for the result of that test
+	ID   string      `json:"id,omitempty"` // identifies the test
+	// Labels select the route of the job. The node that sends onProblem does not have the jobs of other hosts.
+	Labels map[string]string `json:"labels,omitempty"`
+	Poll   bool              `json:"poll,omitempty"` // only ask for the result of that test
 }
 
 // sampleResult has the answers of the receivers, or says why the node has sent nothing.
@@ -39,7 +41,7 @@ func (c *Client) Sample(ctx context.Context, node string, job *jobspec.Job, hook
 	}
 	q := sampleRequest{Hook: hook, ID: rand.Text()}
 	if job != nil {
-		q.Job = job.Name
+		q.Job, q.Labels = job.Name, job.Labels
 	}
 	for range sampleTimeout/runTimeout + 2 {
 		out, err := c.ask(ctx, node, request{Sample: &q})
@@ -75,7 +77,9 @@ func (s *Server) sample(q sampleRequest) *sampleResult {
 		return &sampleResult{Refusal: "its web.remoteStart is false"}
 	}
 	status, known := s.Dispatcher.Job(q.Job)
-	if q.Job != "" && !known {
+	if q.Job != "" && q.Hook == report.OnProblem {
+		status.Job = &jobspec.Job{Name: q.Job, Labels: q.Labels}
+	} else if q.Job != "" && !known {
 		return &sampleResult{Refusal: "it does not have the job"}
 	}
 	s.Logger.Info("test report for another node", "job", q.Job, "hook", q.Hook)

@@ -87,8 +87,9 @@ func TestSenderWithoutItsSecretIsReplaced(t *testing.T) {
 		f.expectTitles(105*time.Second, "Job j failed")
 		f.runOnlyJob("0")
 		f.expectTitles(40*time.Second, "Job j no longer fails")
-		f.expectTitles(5*time.Minute, "Node a cannot deliver reports")
+		f.expectTitles(5*time.Minute, "The voters have different settings for alerts", "Node a cannot deliver reports")
 		f.victim.writeText("url", "http://"+webhook)
+		testutil.Must(f.t, f.victim.reload())
 		f.expectOpen(time.Minute)
 	})
 }

@@ -38,7 +38,6 @@ func webhookWith(url object, variables string) object {
 func (r *run) serveWebhook(n *testcluster.Node) string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/{node}", r.receiveReport)
-	mux.HandleFunc("/{node}"+problemsPath, r.receiveProblems)
 	server := httptest.NewUnstartedServer(mux)
 	if r.setup.packets {
 		r.must(server.Listener.Close())

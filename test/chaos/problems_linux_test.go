@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,7 +37,8 @@ const (
 	stoppingFile = "stopping-" // followed by the name of a node, whose agent waits for its jobs
 	secretDir    = "secret-"   // followed by the name of a node; the directory contains the URLs of the receivers
 
-	problemsPath = "/problems"
+	// problemsAddress is where the receiver of onProblem listens if each node has its own network.
+	problemsAddress = "127.0.0.1:990"
 	// noAnswer is the status of a receiver that lets its requests time out.
 	noAnswer = -1
 )
@@ -81,8 +84,26 @@ func (p planner) problemFaults(duration time.Duration) []step {
 	return steps
 }
 
-// configureProblems gives a node onProblem, with a URL below that of its webhook.
-func (r *run) configureProblems(n *testcluster.Node, webhook string) {
+// serveProblems starts the receiver of onProblem where a node can always reach it, and returns its URL. All nodes get the
+// same URL, because different secrets would be a problem.
+func (r *run) serveProblems(n *testcluster.Node) string {
+	if r.problemsURL != "" && !r.setup.packets {
+		return r.problemsURL
+	}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(r.receiveProblems))
+	if r.setup.packets {
+		r.must(server.Listener.Close())
+		server.Listener = r.net.ListenAt(n.NodeName, problemsAddress)
+	}
+	server.Start()
+	r.t.Cleanup(server.Close)
+	r.problemsURL = server.URL
+	return server.URL
+}
+
+// configureProblems gives a node onProblem.
+func (r *run) configureProblems(n *testcluster.Node) {
+	webhook := r.serveProblems(n)
 	settings := object{"health": object{"minGrace": r.setup.MinGrace.String()}}
 	if !n.Confined {
 		route := r.problemReceiver(n, webhook, teamRoute)
@@ -100,8 +121,8 @@ func (r *run) configureProblems(n *testcluster.Node, webhook string) {
 func (r *run) problemReceiver(n *testcluster.Node, webhook, route string) object {
 	secret := filepath.Join(r.file(secretDir+n.NodeName), "url-"+route)
 	r.must(os.MkdirAll(filepath.Dir(secret), 0o700))
-	r.must(os.WriteFile(secret, []byte(webhook+problemsPath+"?"+route), 0o600))
-	return webhookWith(object{"fromFile": secret}, "report_id recovered problems")
+	r.must(os.WriteFile(secret, []byte(webhook+"/?"+route), 0o600))
+	return webhookWith(object{"fromFile": secret}, "report_id recovered problems node")
 }
 
 // silenceRetryingStep creates a silence before the faults begin, and waits until all senders know of it.
@@ -126,22 +147,38 @@ func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
 	if err != nil {
 		return // the sender was killed
 	}
-	var m judge.Message
+	var m struct {
+		judge.Message
+		Agent string `json:"node"`
+	}
 	if err := json.Unmarshal(body, &m); err != nil {
 		r.problem("a message of onProblem is malformed: %v: %s", err, body)
 	}
 	switch status := int(r.webhookStatus.Load()); status {
 	case 0:
 		r.withEvidence(func(e *judge.Evidence) {
-			m.At, m.Sender = now(), request.PathValue("node")
+			m.At, m.Sender = now(), r.nodeOfAgent(m.Agent)
 			m.Route = request.URL.RawQuery
-			e.Messages = append(e.Messages, m)
+			e.Messages = append(e.Messages, m.Message)
 		})
 	case noAnswer:
 		<-request.Context().Done()
 	default:
 		w.WriteHeader(status)
 	}
+}
+
+// nodeOfAgent is the inverse of agentName. The name of a single agent may be that of the machine.
+func (r *run) nodeOfAgent(agent string) string {
+	for _, node := range r.setup.Nodes {
+		if agent == node || strings.HasPrefix(agent, node+"-") {
+			return node
+		}
+	}
+	if !r.setup.single() {
+		return agent
+	}
+	return r.setup.Nodes[0]
 }
 
 // removeSecret takes the URLs away from the node that has sent the newest message, or else from the first node.

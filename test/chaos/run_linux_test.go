@@ -55,6 +55,7 @@ type run struct {
 	pids     sync.Map // of the newest agents, by node
 	// webhookStatus is the error with which the receiver of onProblem answers; 0 for none.
 	webhookStatus atomic.Int64
+	problemsURL   string // of that receiver
 
 	ctx        context.Context // of the background goroutines
 	background sync.WaitGroup
@@ -161,7 +162,7 @@ func (r *run) configure(n *testcluster.Node) {
 	n.OnTrouble = toJSON(hook())
 	webhook := r.serveWebhook(n)
 	if r.setup.MinGrace > 0 {
-		r.configureProblems(n, webhook)
+		r.configureProblems(n)
 	}
 	dir := r.workingDir(n)
 	n.Prepare = func(cmd *exec.Cmd) {

@@ -13,10 +13,16 @@ import (
 )
 
 // Listen opens a free port on the loopback interface of a host, which no fault affects. The caller must close it.
-func (n *Net) Listen(name string) (listener net.Listener) {
+func (n *Net) Listen(name string) net.Listener {
+	n.tb.Helper()
+	return n.ListenAt(name, "127.0.0.1:0")
+}
+
+// ListenAt is like Listen, with a loopback address that the caller chooses.
+func (n *Net) ListenAt(name, address string) (listener net.Listener) {
 	n.tb.Helper()
 	testutil.Must(n.tb, inNamespace(n.Host(name).namespace, func() (err error) {
-		listener, err = net.Listen("tcp", "127.0.0.1:0")
+		listener, err = net.Listen("tcp", address)
 		return err
 	}))
 	return listener

@@ -63,6 +63,8 @@
  * @property {boolean} [log_blocked]
  * @property {boolean} [too_many_host_jobs]
  * @property {boolean} [unfolded]
+ * @property {string} [alerts_differ]
+ * @property {Array<string>} [overridden]
  * @property {string} [no_alerts]
  * @property {Array<Undelivered>} [undelivered]
  */
@@ -644,6 +646,7 @@
  * @property {boolean} [remote]
  * @property {boolean} [crontab]
  * @property {number} [delay]
+ * @property {string} [route]
  * @property {string} [delay_node]
  * @property {"Leader"|"PreferLeader"|"EveryNode"|"Local"} [clusterPolicy]
  * @property {StringOrNull} [clusterOwner]

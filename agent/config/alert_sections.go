@@ -1,0 +1,210 @@
+package config
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// alertKeys are the sections that both a host and the applied files can have. The applied section takes precedence.
+var alertKeys = []string{"onProblem", "heartbeat"}
+
+// AlertSection describes an onProblem or heartbeat section as it is written.
+type AlertSection struct {
+	Key      string // onProblem or heartbeat
+	Applied  bool
+	Settings []Setting // as in Definition, with the full path as the key
+	Routes   []Route   // without their receivers
+	Except   []string
+
+	// Sum covers the settings except for the secrets and their sources, which may differ between nodes.
+	Sum []byte
+	// SecretSum covers the values of the secrets. It must be salted before it leaves the node. It is nil outside a
+	// cluster, and if an applied secret is not readable.
+	SecretSum []byte
+}
+
+// AlertSections lists a host's own section before the applied section with the same key.
+type AlertSections []AlertSection
+
+// Effective returns the section with a key that takes precedence, or the zero value.
+func (all AlertSections) Effective(key string) AlertSection {
+	for _, s := range slices.Backward(all) {
+		if s.Key == key {
+			return s
+		}
+	}
+	return AlertSection{}
+}
+
+// Overridden returns the keys of the host's own sections that an applied section replaces.
+func (all AlertSections) Overridden() (keys []string) {
+	for _, s := range all {
+		if !s.Applied && all.Effective(s.Key).Applied {
+			keys = append(keys, s.Key)
+		}
+	}
+	return keys
+}
+
+// applied returns the sections of the applied files.
+func (all AlertSections) applied() AlertSections {
+	return slices.DeleteFunc(slices.Clone(all), func(s AlertSection) bool { return !s.Applied })
+}
+
+func isApplied(e *entry) bool { return e != nil && e.pos.src != nil && e.pos.src.bundle != nil }
+
+// overrides reports whether the top-level entry e replaces an earlier entry with the same key.
+func overrides(e, earlier *entry) bool {
+	return slices.Contains(alertKeys, e.key) && isApplied(e) && !isApplied(earlier)
+}
+
+// describeAlerts returns all sections for alerts, including those that are overridden. It returns nil after errors,
+// because the sections may then be malformed.
+func (l *loader) describeAlerts(all *node) (sections AlertSections) {
+	if l.errors > l.ambiguous {
+		return nil
+	}
+	for _, e := range slices.Concat(l.overridden, all.entries) {
+		if slices.Contains(alertKeys, e.key) && e.value.is(mapping) {
+			sections = append(sections, describeAlert(&e))
+		}
+	}
+	return sections
+}
+
+func describeAlert(e *entry) AlertSection {
+	s := AlertSection{Key: e.key, Applied: isApplied(e), Except: texts(e.value.get("except").elements())}
+	quiet := &decoder{collector: newCollector()} // readRoutes reports the errors of the section that is in effect
+	for _, route := range e.value.get("routes").elements() {
+		s.Routes = append(s.Routes, routeSelection(quiet, route, ""))
+	}
+	s.Settings = alertSettings(e, true)
+
+	sum := sha256.New()
+	settings := alertSettings(e, false)
+	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
+	for _, setting := range settings {
+		fmt.Fprintf(sum, "%q %q\n", setting.Key, cmp.Or(setting.meaning, setting.Text))
+	}
+	s.Sum = sum.Sum(nil)
+	return s
+}
+
+// alertSettings lists the keys of a section. Without sources, a secret appears only with its key.
+func alertSettings(e *entry, sources bool) []Setting {
+	d := Definition{Job: &jobspec.Job{}}
+	walkAlert(e, func(path string, f *field, n *node) bool {
+		switch {
+		case n == nil:
+		case f.kind == secretKind && !sources:
+			d.add(path, "", false)
+			return false
+		case path == "onProblem.routes": // Their order matters.
+			var names []string
+			for _, route := range n.elements() {
+				names = append(names, route.str("name"))
+			}
+			d.add(path, listText(names), false)
+			return true
+		case strings.HasSuffix(path, "].name"):
+			return false
+		}
+		return d.addValue(path, f, n)
+	})
+	if len(d.Settings) == 0 {
+		d.add(e.key, "{}", false)
+	}
+	return d.Settings
+}
+
+// walkAlert is walk for a section that has passed the checker. A path contains the name of a route instead of its index,
+// so that a new route does not change the keys of the other routes.
+func walkAlert(e *entry, visit visitor) {
+	walk(e.key, fileKeys.key(e.key), e.value, func(path string, f *field, n *node) bool {
+		if !visit(path, f, n) {
+			return false
+		}
+		if path != "onProblem.routes" {
+			return true
+		}
+		for _, route := range n.elements() {
+			walk(path+"["+route.str("name")+"]", f.listElem(), route, visit)
+		}
+		return false
+	})
+}
+
+// readAlertSecrets sets the SecretSum of the sections in effect, and reports the applied secrets that this node cannot
+// read. Such a secret fails only a trial, because it must not keep the node from loading the jobs.
+func (l *loader) readAlertSecrets(all *node) {
+	for i := range l.cfg.Alerts {
+		s := &l.cfg.Alerts[i]
+		if e := all.find(s.Key); e != nil && isApplied(e) == s.Applied && (s.Applied || l.cfg.Cluster != nil) {
+			s.SecretSum = l.secretSum(e)
+		}
+	}
+}
+
+func (l *loader) secretSum(e *entry) []byte {
+	sum, complete := sha256.New(), true
+	walkAlert(e, func(path string, f *field, n *node) bool {
+		if n == nil || f.kind != secretKind {
+			return n != nil
+		}
+		value, err := secretOf(n).ResolveForReport()
+		if err != nil && isApplied(e) && secretOf(n).IsSet() {
+			complete = false
+			l.unreadableSecret(n, path, err)
+		}
+		fmt.Fprintf(sum, "%q\n", value)
+		return false
+	})
+	if !complete {
+		return nil
+	}
+	return sum.Sum(nil)
+}
+
+func (l *loader) unreadableSecret(n *node, key string, err error) {
+	d := Diagnostic{Severity: Warning, Key: key, Ignored: true, Message: "cannot read the secret of " + key + ": " + err.Error(), Hint: "provide it on each voter"}
+	if l.sources.Trial {
+		d.Severity, d.Ignored = Error, false
+	}
+	l.add(n.pos, d)
+}
+
+// refuseWrittenSecrets reports the secrets that are written in an applied section, which has passed the checker.
+func (r *fileReader) refuseWrittenSecrets(e *entry) {
+	walkAlert(e, func(path string, f *field, n *node) bool {
+		if n == nil {
+			return false
+		}
+		hint := "keep this section in the voters' own files, or use a shell report that reads the secret from a file"
+		switch {
+		case f.kind == secretKind && n.str("value") != "":
+			hint = "put the secret into a file on each voter, and use " + spell(n, "fromFile") + " or " + spell(n, "fromEnvVar")
+		case !n.is(scalar) || !isWrittenSecret(path, n.text):
+			return true
+		}
+		r.add(n.pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,
+			Message: path + " contains a secret, and every member of the cluster receives the applied files"})
+		return false
+	})
+}
+
+// isWrittenSecret reports whether the value of a key that is not declared as a secret contains credentials.
+func isWrittenSecret(path, value string) bool {
+	switch {
+	case strings.Contains(path, ".webhook.headers.") && sensitive.Header(lastKey(path)):
+		return value != ""
+	case strings.Contains(path, ".sentry.extra."):
+		return len(sensitive.ClearParts(lastKey(path), value)) > 0
+	}
+	return sensitive.WithoutLogin(value) != value
+}
