@@ -8,7 +8,7 @@ import (
 )
 
 // firingKeys are the keys that decide when a job fires.
-var firingKeys = []string{"schedule", "except", "timezone", "utc", "dayMatch", "enabled"}
+var firingKeys = []string{"schedule", "except", "workingDay", "timezone", "utc", "dayMatch", "enabled"}
 
 // warnOfEndedSchedules names the jobs whose new or changed schedule has no firing after now. validate only notes a
 // one-time job in the past, because it cannot tell a finished job from a mistyped date.

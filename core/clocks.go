@@ -2,8 +2,8 @@ package core
 
 import "slices"
 
-// ClockRepair holds the data that a chain needs to keep running after the clocks were set back. Nothing here
-// matters while the clocks are right.
+// ClockRepair holds the data that a chain needs to keep running after the clocks were set back. Only
+// DecidedEarly matters while the clocks are right.
 //
 // Suppose all clocks jump from 2030 to 2040, run for an hour, and are corrected. Progress.Decided is then in
 // 2040, and the job would not run for ten years. So the state is rewound to the present. The state remembers
@@ -20,7 +20,8 @@ type ClockRepair struct {
 	// GapIsIdle is set if no firing was missed during Gap, because none was due or all were skipped on
 	// purpose.
 	GapIsIdle bool
-	// DecidedEarly lists the periods in which firings may have started while the clocks were ahead.
+	// DecidedEarly lists the periods in which firings may have started while the clocks were ahead. It also has the
+	// firings that were decided on their former days; see Movable.
 	DecidedEarly Spans
 
 	// Rewinds lists the position of the state before each rewind, the latest position first.
@@ -135,10 +136,7 @@ func (s *State) rewind(t Schedule, now Time) {
 	for _, free := range slices.Concat(s.NeverStarted, notYetDue, Spans{repair.Gap, fenced}) {
 		mayHaveStarted.cut(instants{}, free.First, free.Last)
 	}
-	if len(repair.DecidedEarly) > rewindsKept {
-		repair.DecidedEarly.cut(instants{}, 0, to)
-		s.NeverStarted = nil // With a different timetable, it could overlap the periods just dropped.
-	}
+	s.limitDecidedEarly(to)
 	for _, period := range mayHaveStarted {
 		repair.addDecidedEarly(t, period)
 	}
@@ -149,6 +147,14 @@ func (s *State) rewind(t Schedule, now Time) {
 	s.NeverStarted.cut(instants{}, to+1, g.Decided)
 	g.Since, g.Decided, g.Next = min(g.Since, to), to, repair.nextUndecided(t, to)
 	repair.Gap, repair.GapIsIdle = Span{}, false
+}
+
+// limitDecidedEarly drops the periods up to the given time if DecidedEarly has grown long.
+func (s *State) limitDecidedEarly(upTo Time) {
+	if len(s.Clocks.DecidedEarly) > rewindsKept {
+		s.Clocks.DecidedEarly.cut(instants{}, 0, upTo)
+		s.NeverStarted = nil // With a different timetable, it could overlap the periods just dropped.
+	}
 }
 
 // addDecidedEarly implements "firings that ran ahead of time do not run again".

@@ -67,6 +67,7 @@ const (
 	CancelledByUser                  // a person has cancelled the retry
 	JobMissing                       // this node had the job, but the node that decided at the time did not
 	Released                         // its holder lost the majority before it could use the grant
+	Moved                            // an edit has moved the firing to a different day; see Movable
 )
 
 // isDelivered reports whether the outcome has reached the history, and so may leave the outbox.

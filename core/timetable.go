@@ -43,10 +43,11 @@ type Schedule interface {
 // over the backlog even if it has never loaded the schedule, as happens in a rolling update.
 type Portable interface {
 	Schedule
-	// Plain returns the same schedule without the "except" setting, so that no dates are excluded.
+	// Plain returns the same schedule without the "except" setting, so that no dates are excluded. A schedule
+	// whose firings move instead returns itself, because the result must have all of its firings.
 	Plain() Schedule
 	// Text returns the Plain schedule and its time zone as text. It returns "" if the text is too long to
-	// store.
+	// store, or cannot describe the schedule.
 	Text() string
 	// Parse is the inverse of Text, for any schedule. It returns nil if this node can't compute that schedule.
 	Parse(text string) Schedule
@@ -67,9 +68,9 @@ var Never = Timetable{never{}, 1}
 // isNever reports whether t is Never, which produces no firings.
 func (t Timetable) isNever() bool { return t.Sum == Never.Sum }
 
-// sameExceptForDates reports whether t and the timetable with the given checksum are equal apart from their
+// SameExceptForDates reports whether t and the timetable with the given checksum are equal apart from their
 // excluded dates.
-func (t Timetable) sameExceptForDates(sum uint64) bool {
+func (t Timetable) SameExceptForDates(sum uint64) bool {
 	const scheduleBits = 1<<32 - 1
 	return t.Sum&scheduleBits == sum&scheduleBits
 }

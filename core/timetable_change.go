@@ -11,15 +11,17 @@ func (p *planner) changeTimetable() {
 	if !old.Follows(Never) {
 		p.recordFiringsBeforeRestart(since)
 	}
-	switch {
+	switch moves := p.movesOfEdit(); {
 	case old.IsNew():
 		since = p.beginState(since)
 	case old.Follows(Never) && c.lane() == Shared && !c.SingleNode:
 		p.recordTimeWithoutJob(since)
+	case moves != nil:
+		p.finishWithMovedFirings(moves, since)
 	case old.Follows(c.Previous):
 		p.state.advance(c.Previous, since)
 		p.keepBacklog(c.Previous)
-	case c.Timetable.sameExceptForDates(old.Timetable):
+	case c.Timetable.SameExceptForDates(old.Timetable):
 		p.finishWithOtherDates(since)
 	default:
 		p.finishUnknownSchedule(since)

@@ -127,6 +127,11 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 		switch key {
 		case "every":
 			j.every = hours(w.parseDuration(value) / hour)
+		case "moved":
+			j.moved = w.parseDuration(strings.TrimPrefix(value, "-"))
+			if value[0] == '-' {
+				j.moved = -j.moved
+			}
 		case "after":
 			j.After = Names{}.IDs(strings.Split(value, ","))
 		case "from":
@@ -285,7 +290,7 @@ var (
 	}
 	causeNames = map[Cause]string{
 		Late: "late", Down: "down", NoNode: "no node", ClockJump: "clock jump", Superseded: "superseded", Overflow: "overflow",
-		Changed: "changed", Fenced: "fenced", Paused: "paused", Running: "running", LastFailed: "last failed", Upstream: "upstream",
+		Changed: "changed", Moved: "moved", Fenced: "fenced", Paused: "paused", Running: "running", LastFailed: "last failed", Upstream: "upstream",
 		Rejected: "rejected", Resolved: "resolved", NoTrace: "no trace", CancelledByUser: "by user", JobMissing: "job missing",
 		Released: "released",
 	}

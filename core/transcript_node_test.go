@@ -72,7 +72,7 @@ func (n *node) load() {
 	for _, jobs := range n.linkJobs() {
 		first := jobs[0]
 		c := &Chain{
-			Key: n.lane.Key(first.ID), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
+			Key: n.lane.Key(first.ID), Timetable: movedHours{first.every, first.moved}.timetable(), Loaded: n.now,
 			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting, Splay: first.splay, NeedsNoMajority: first.preferLeader,
 		}
 		if old := before[first.ID]; old != nil && old.Timetable == c.Timetable {

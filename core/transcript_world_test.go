@@ -35,6 +35,7 @@ type world struct {
 type testJob struct {
 	Job
 	every        hours
+	moved        Time // see movedHours
 	maxWaiting   int
 	preferLeader bool
 	splay        Time

@@ -76,9 +76,15 @@ func (c *jobChain) timetable() core.Timetable {
 
 // timetableOf returns the firings of a job that has a timed schedule.
 func timetableOf(job *jobspec.Job) core.Timetable {
-	times, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
-	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+job.ZoneName())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
-	return core.Timetable{Schedule: firings{job.Schedule, job.Location}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
+	zone := job.ZoneName()
+	return core.Timetable{Schedule: firings{job.Schedule, job.Location, zone}, Sum: timetableSum(job.Schedule, zone)}
+}
+
+// timetableSum returns core.Timetable.Sum. The direction of workingDay counts as part of the schedule.
+func timetableSum(s *schedule.Schedule, zone string) uint64 {
+	times, except, _ := strings.Cut(s.Canonical(), " except ")
+	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+zone)), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
+	return uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)
 }
 
 // firesAt reports whether a firing of the schedule is due at the given time.
@@ -101,16 +107,22 @@ func applySplay(c *core.Chain, delay core.Time) {
 type firings struct {
 	Schedule *schedule.Schedule
 	Location *time.Location
+	zone     string // the name of Location
 }
 
 // maxSource bounds the text of a schedule in a state, in bytes.
 const maxSource = 1000
 
-func (f firings) Plain() core.Schedule { return firings{f.Schedule.Plain(), f.Location} }
+func (f firings) Plain() core.Schedule {
+	if f.Schedule.Direction() == "" {
+		f.Schedule = f.Schedule.Plain()
+	}
+	return f
+}
 
 func (f firings) Text() string {
 	saved := f.Schedule.Plain().Save()
-	if len(saved.Text) > maxSource {
+	if len(saved.Text) > maxSource || saved.WorkingDay != "" { // Moved firings depend on the dates, which the text omits.
 		return ""
 	}
 	return fmt.Sprintf("%s\n%t\n%s", f.Location, saved.Either, saved.Text)
@@ -124,7 +136,7 @@ func (firings) Parse(text string) core.Schedule {
 	if unknown != nil || err != nil {
 		return nil
 	}
-	return firings{s, location}
+	return firings{s, location, zone}
 }
 
 func (f firings) Next(after core.Time) core.Time {

@@ -67,9 +67,9 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 		}
 		return
 	case runsHere && v.Count == 1 && t.decidedAhead(c, millis(v.Firing)):
-		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing has already been handled"}
+		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "this firing has already been handled, before the clock was set back or an edit moved it"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
-			t.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
+			t.log.Warn("skipping firings that were decided before the clock was set back or an edit moved them", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
 	case runsLocally, c.inFallback(), why.Action == election.Run && (e.held || t.roles.unconfirmed):
 		return
@@ -84,7 +84,7 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 	t.outcomes.addDecision(e, v.Because(DecidedSkipped, why))
 }
 
-// decidedAhead reports whether a firing that is due was decided before the clock was set back.
+// decidedAhead reports whether a firing that is due was decided before the clock was set back, or on its former day.
 func (t *ticker) decidedAhead(c *jobChain, firing core.Time) bool {
 	if c.inFallback() {
 		return false

@@ -207,11 +207,11 @@ func (d *Definition) addKey(k *field, n *node) {
 	if n == nil {
 		return
 	}
-	times, dates, _ := strings.Cut(d.Job.Schedule.Canonical(), " except ")
+	_, dates, _ := strings.Cut(d.Job.Schedule.Canonical(), " except ")
 	switch k.name {
 	case "name":
 	case "schedule":
-		d.Settings = append(d.Settings, Setting{Key: k.name, Text: d.Job.ScheduleText, meaning: times})
+		d.Settings = append(d.Settings, Setting{Key: k.name, Text: d.Job.ScheduleText, meaning: d.Job.Schedule.OnWorkingDays("").Canonical()})
 	case "except":
 		d.Settings = append(d.Settings, Setting{Key: k.name, Text: listText(texts(n.oneOrMany())), meaning: dates})
 	case "splay":

@@ -80,6 +80,7 @@ func (b *jobBuilder) except() {
 	default:
 		b.job.Schedule = s.Except(value.dates)
 		b.useDateFiles(value.files)
+		b.noteDroppedMonth(n)
 		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
 			b.warn(n.pos, "except", "except excludes all future firings", "")
 		}

@@ -50,6 +50,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.replacedLists()
 	b.zone()
 	b.schedule()
+	b.workingDay()
 	b.except()
 	b.local()
 	b.splay()

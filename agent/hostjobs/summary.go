@@ -14,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/internal/jobset"
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -35,7 +34,7 @@ const maxDescription = 300
 type Summary struct {
 	Text     string         `json:"text"`     // the schedule as configured
 	Schedule schedule.Saved `json:"schedule"` // without the excepted dates, which are too large
-	// Resumes is the next firing, if excepted dates come before it.
+	// Resumes is the next firing, if excepted dates come before it or have moved it.
 	Resumes time.Time     `json:"resumes,omitzero"`
 	Zone    string        `json:"zone,omitempty"`
 	Delay   time.Duration `json:"delay,omitempty"`
@@ -116,7 +115,10 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 		ExemptOnHost: s.Exempt, Lineage: s.bounded(),
 	}
 	if len(s.After) == 0 {
-		status.NextAt = timing.Later(job.Schedule.Next(now.Add(-s.Delay), job.Location), s.Resumes)
+		status.NextAt = s.Resumes
+		if from := now.Add(-s.Delay); !s.Resumes.After(from) {
+			status.NextAt = job.Schedule.Next(from, job.Location)
+		}
 	}
 	return status, true
 }

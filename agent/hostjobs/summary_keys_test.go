@@ -41,7 +41,7 @@ var sharedKeys = map[string]any{
 }
 
 // derivedKeys reach the other nodes in a different form, such as a parsed schedule.
-var derivedKeys = []string{"name", "forEach", "clusterPolicy", "schedule", "dayMatch", "except", "utc", "splay", "onFailure"}
+var derivedKeys = []string{"name", "forEach", "clusterPolicy", "schedule", "dayMatch", "except", "workingDay", "utc", "splay", "onFailure"}
 
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{

@@ -94,6 +94,8 @@ func (in *Input) whyMissed(cause core.Cause) election.Decision {
 			return explained(CodeSuperseded, jumpedText)
 		}
 		return explained(CodeLate, jumpedText)
+	case core.Moved:
+		return explained(CodeLate, "an edit of except or workingDay moved it to a time that had already passed")
 	case core.Changed:
 		return in.whyChanged()
 	default:
@@ -165,6 +167,8 @@ func (in *Input) whySkipped() election.Decision {
 		return explained(CodePaused, cmp.Or(in.Pause, PausedText))
 	case core.Changed:
 		return explained(CodeRemoved, skipTexts[CodeRemoved])
+	case core.Moved:
+		return explained(CodeRemoved, "it was already due on its former day, before an edit of except or workingDay moved it")
 	case core.Running:
 		return in.StillRunning
 	case core.LastFailed:

@@ -43,6 +43,8 @@ type calendar struct {
 	lastDow uint8    // only the last of the month
 
 	either bool // one matching day field is enough
+
+	move *move // nil if the matching days are those that the fields name
 }
 
 // yearSet holds years; bit 0 of the first word is firstYear.
@@ -77,7 +79,7 @@ func (c *calendar) next(w int64) (int64, bool) {
 		return w - w%secondsPerDay + t, true
 	}
 	for days &^= 1<<(d+1) - 1; days == 0; days = c.days(y, m) {
-		if m++; m > time.December || !c.years.has(y) {
+		if m++; m > time.December || c.move == nil && !c.years.has(y) {
 			y, m = y+1, time.January
 		}
 		if y > lastYear {
@@ -126,6 +128,14 @@ func (c *calendar) count(from, to int64) int64 {
 
 // days returns the matching days of a month; bit d stands for day d.
 func (c *calendar) days(y int, m time.Month) uint32 {
+	if c.move != nil {
+		return c.move.days(c, y, m)
+	}
+	return c.namedDays(y, m)
+}
+
+// namedDays is like days, but before any move to a working day.
+func (c *calendar) namedDays(y int, m time.Month) uint32 {
 	if !c.years.has(y) || c.values.Month&(1<<m) == 0 {
 		return 0
 	}

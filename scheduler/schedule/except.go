@@ -6,16 +6,22 @@ import (
 )
 
 // Except returns the schedule without the firings whose local date is one of dates. @reboot
-// is returned unchanged, as is any schedule if dates is nil.
+// is returned unchanged, as is any schedule if dates is nil. After OnWorkingDays, these firings move instead.
 func (s *Schedule) Except(dates *Dates) *Schedule {
 	if dates == nil || !s.Timed() {
 		return s
+	}
+	if m := s.move; m != nil {
+		return (&move{m.direction, dates, m.unmoved}).schedule()
 	}
 	return &Schedule{text: s.text, fixed: s.fixed, canonical: s.canonical + " except " + dates.sum, firings: &exception{s.firings, dates}}
 }
 
 // Plain returns the schedule as it was before Except.
 func (s *Schedule) Plain() *Schedule {
+	if s.move != nil {
+		return s.OnWorkingDays(s.move.direction)
+	}
 	e, ok := s.firings.(*exception)
 	if !ok {
 		return s
@@ -24,8 +30,19 @@ func (s *Schedule) Plain() *Schedule {
 	return &Schedule{text: s.text, fixed: s.fixed, canonical: canonical, firings: e.firings}
 }
 
-// Excludes reports whether the local date of an instant was given to Except. A nil location
-// means UTC.
+// dates returns the argument of Except, or nil.
+func (s *Schedule) dates() *Dates {
+	if e, ok := s.firings.(*exception); ok {
+		return e.dates
+	}
+	if s.move != nil {
+		return s.move.holidays
+	}
+	return nil
+}
+
+// Excludes reports whether Except has removed the firings on the local date of an instant. A nil
+// location means UTC.
 func (s *Schedule) Excludes(at time.Time, loc *time.Location) bool {
 	e, ok := s.firings.(*exception)
 	return ok && e.excludes(at.Unix(), loc)

@@ -12,18 +12,19 @@ type Saved struct {
 	Text   string `json:"text"`
 	Either bool   `json:"either,omitempty"` // it was parsed with DayMatchOr, and that has an effect
 	// Except has the excepted days as bits, in base64. It is long, but compresses well.
-	Except string `json:"except,omitempty"`
+	Except     string    `json:"except,omitempty"`
+	WorkingDay Direction `json:"working_day,omitempty"`
 }
 
 // Save returns the schedule in the form from which Saved.Restore makes it again.
 func (s *Schedule) Save() Saved {
-	out := Saved{Text: s.text}
+	out := Saved{Text: s.text, WorkingDay: s.Direction()}
 	want, _, _ := strings.Cut(s.canonical, " except ")
 	if both, err := out.Restore(); err == nil {
 		out.Either = both.canonical != want
 	}
-	if e, ok := s.firings.(*exception); ok {
-		data, _ := binary.Append(nil, binary.LittleEndian, e.dates.days.bits[:]) // cannot fail for integers
+	if dates := s.dates(); dates != nil {
+		data, _ := binary.Append(nil, binary.LittleEndian, dates.days.bits[:]) // cannot fail for integers
 		out.Except = base64.StdEncoding.EncodeToString(data)
 	}
 	return out
@@ -44,8 +45,11 @@ func (v Saved) Restore() (*Schedule, error) {
 		parts = append(parts, part)
 	}
 	s, err := Union(parts...)
-	if err != nil || v.Except == "" {
-		return s, err
+	if err != nil {
+		return nil, err
+	}
+	if s = s.OnWorkingDays(v.WorkingDay); v.Except == "" {
+		return s, nil
 	}
 	var days DateSet
 	data, err := base64.StdEncoding.DecodeString(v.Except)

@@ -37,6 +37,7 @@ type Schedule struct {
 	bothDays  bool // see DependsOnDayMatch
 	warnings  []string
 	firings   firings
+	move      *move // nil without OnWorkingDays
 }
 
 // firings is a set of instants in Unix seconds: a *spec, an interval, a union or an *exception.

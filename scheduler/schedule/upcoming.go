@@ -11,7 +11,7 @@ import (
 type Occurrence struct {
 	At    time.Time // UTC
 	Local time.Time // the same instant in the job's zone
-	Note  string    // what a clock change does to this firing, and dates left out before it; mostly ""
+	Note  string    // what a clock change does to this firing, dates left out before it, and the date it moved from; mostly ""
 }
 
 // Upcoming lists the next n firings after an instant, fewer if there are no more.
@@ -27,6 +27,8 @@ func Upcoming(s *Schedule, loc *time.Location, from time.Time, n int) []Occurren
 		note := s.firings.note(at.Unix(), loc)
 		if e, ok := s.firings.(*exception); ok {
 			note = strings.Trim(e.skipped(from, at, loc)+"; "+note, "; ")
+		} else if s.move != nil {
+			note = strings.Trim(s.moveNote(at.Unix(), loc)+"; "+note, "; ")
 		}
 		list = append(list, Occurrence{At: at, Local: at.In(loc), Note: note})
 		from = at
