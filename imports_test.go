@@ -43,7 +43,7 @@ var mayImport = map[string][]string{
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "core", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
-	"agent/inspect": {"agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
+	"agent/inspect": {"internal/jobset", "agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
 		"api", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/wallclock"},
 	"agent/httpapi": {"internal/jobset", "agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
 		"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
@@ -52,7 +52,7 @@ var mayImport = map[string][]string{
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/lists", "internal/timing", "internal/clip"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule"},
 	"agent/alarm":       {"internal/jobset", "agent/health", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
+	"agent/health":      {"internal/jobset", "agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"internal/jobset", "agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "scheduler/run", "scheduler/run/stdio", "internal/safefile", "internal/clip"},
@@ -86,7 +86,7 @@ var mayImport = map[string][]string{
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/lib/realstore", "test/lib/testcluster", "test/lib/testutil", "internal/timing"},
-	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
+	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/timing"},
@@ -98,16 +98,16 @@ var mayImport = map[string][]string{
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 
 	"lease/kubernetes/packed":   {"core", "store"},
-	"scheduler/history/archive": {"scheduler/history", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/lists"},
+	"scheduler/history/archive": {"internal/jobset", "scheduler/history", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/lists"},
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run/stall":  {},
 	"scheduler/run/stdio":  {},
 	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/stdio"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp", "internal/clip"},
-	"scheduler/history":    {"core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/errortext", "internal/notify", "internal/timing", "internal/wallclock"},
+	"scheduler/history":    {"internal/jobset", "core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/errortext", "internal/notify", "internal/timing", "internal/wallclock"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
-	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
+	"scheduler/report":     {"internal/jobset", "scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
 
 	"ui":                   {},
 	"internal/bind":        {},

@@ -20,8 +20,8 @@ import (
 // Everything about the jobs of others has the word "hidden" in it.
 const limitedJobs = `
 jobs:
-  - {name: hidden-job, command: "echo hidden output >&2; exit 1", schedule: "@daily"}
-  - {name: mine-job, command: "echo my output >&2", schedule: "@daily"}
+  - {name: hidden-job, labels: {team: other}, command: "echo hidden output >&2; exit 1", schedule: "@daily"}
+  - {name: mine-job, labels: {team: mine}, command: "echo my output >&2", schedule: "@daily"}
   - {name: mine-first, command: "true", schedule: "@yearly"}
   - {name: hidden-step, command: "true", after: [mine-first]}
   - {name: hidden-never, command: "true", schedule: "0 0 30 2 *"}
@@ -140,6 +140,12 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 		{"POST", "/pause?match=mine-j*", 200, "mine-j*"},
 		{"POST", "/resume?match=mine-j*", 200, ""},
 		{"POST", "/pause?match=mi*", 403, "limited to some jobs"},
+		{"POST", "/pause?label=team=mine", 403, "labels need a pattern"},
+		{"POST", "/resume?match=*&label=team=mine", 403, "labels need a pattern"},
+		{"POST", "/pause?match=mine-*&label=team=mine", 200, `"labels":{"team":"mine"}`},
+		{"POST", "/resume?match=mine-*&label=team=mine", 200, ""},
+		{"POST", "/pause?match=mine-*&label=team=other", 404, "no job has the label"},
+		{"GET", "/jobs?label=team=mine", 200, "mine-job"},
 	} {
 		status, body := a.limitedRequest(c.method, c.path)
 		assert.Equal(t, c.status, status, "status of %s %s, with the body %q", c.method, c.path, body)

@@ -121,6 +121,7 @@ func TestMetricsCountRuns(t *testing.T) {
 		`yacron2_jobs{state="disabled"}`:                                                   "1",
 		`yacron2_job_info{cluster_policy="Leader",job_name="zeta",schedule="@yearly"}`:     "1",
 		`yacron2_job_info{cluster_policy="EveryNode",job_name="alpha",schedule="@yearly"}`: "1",
+		`yacron2_job_labels{job_name="zeta"}`:                                              "1",
 		`yacron2_cluster_enabled`:                                                          "0",
 		`yacron2_cluster_leader_transitions_total`:                                         "absent",
 		`yacron2_cluster_quorum_transitions_total`:                                         "absent",

@@ -13,6 +13,7 @@ type Action struct {
 	Node   string `json:"node"`             // the node that handled the action
 	Job    string `json:"job,omitempty"`    // the name of the job or DAG
 	Match  string `json:"match,omitempty"`  // the job name pattern of a pause or a silence
+	Labels Labels `json:"labels,omitzero"`  // the labels that narrow Match
 	Target string `json:"target,omitempty"` // the node that was acted on
 
 	// Who identifies the caller by token name, by the user name from a proxy, or by the account connected to a

@@ -88,11 +88,19 @@ type AuditEnd struct {
 
 // AuditWithProgress is like Audit, and calls report about twice a second.
 func (c *Client) AuditWithProgress(ctx context.Context, job string, from, to time.Time, report func(AuditProgress)) (Audit, error) {
+	return c.AuditSelection(ctx, Selection{Jobs: []string{job}}, from, to, report)
+}
+
+// AuditSelection is AuditWithProgress for any set of jobs.
+func (c *Client) AuditSelection(ctx context.Context, jobs Selection, from, to time.Time, report func(AuditProgress)) (Audit, error) {
+	if err := c.checkSelection(ctx, jobs); err != nil {
+		return Audit{}, err
+	}
 	ctx, stop := c.whileResponsive(ctx)
 	defer stop()
 	patient := c.withoutTimeout()
 	defer patient.Close()
-	path := withQuery("/audit", "job", job, "from", timeParam(from), "to", timeParam(to))
+	path := jobs.addTo(withQuery("/audit", "from", timeParam(from), "to", timeParam(to)))
 	resp, err := patient.open(ctx, http.MethodGet, path, map[string]string{"Accept": "application/json, " + eventStreamType}, nil)
 	if err != nil {
 		return Audit{}, err

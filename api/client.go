@@ -151,11 +151,17 @@ type JobQuery struct {
 	Name  string // exactly this name
 	Match string // a pattern, in which * matches any text
 	Host  string // omits the Local jobs and crontab entries of all other hosts
+
+	Labels Labels // only the jobs that have all these labels
 }
 
 // QueryJobs returns some of the jobs in configuration order.
 func (c *Client) QueryJobs(ctx context.Context, q JobQuery) ([]Job, error) {
-	return get[[]Job](ctx, c, c.scoped(withQuery("/jobs", "name", q.Name, "match", q.Match, "host", q.Host)))
+	s := Selection{Labels: q.Labels}
+	if err := c.checkSelection(ctx, s); err != nil {
+		return nil, err
+	}
+	return get[[]Job](ctx, c, c.scoped(s.addTo(withQuery("/jobs", "name", q.Name, "match", q.Match, "host", q.Host))))
 }
 
 // Job returns one job.

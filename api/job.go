@@ -11,6 +11,8 @@ type Job struct {
 	Enabled bool   `json:"enabled"`
 	// Description is the configured text for people, which may have several lines; absent if there is none.
 	Description string `json:"description,omitempty"`
+	// Labels are the configured labels, by key; absent if there are none.
+	Labels map[string]string `json:"labels,omitempty"`
 	// Schedule is the schedule as configured. A schedule given as a map is converted to cron fields.
 	Schedule string `json:"schedule"`
 	// Command is the command line; an argument list is joined by single spaces. The login of a URL is shown as ***.

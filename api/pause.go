@@ -14,6 +14,8 @@ type Pause struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Match is set if the pause holds for all jobs whose names match this pattern.
 	Match string `json:"match,omitempty"`
+	// Labels is set if the pause holds only for the matching jobs that have these labels.
+	Labels Labels `json:"labels,omitzero"`
 	// Node is the node on which the job is paused. It is set only in Job.PausedOn.
 	Node string `json:"node,omitempty"`
 }
@@ -23,7 +25,7 @@ type ClusterPause struct {
 	Pause *Pause `json:"pause,omitempty"` // absent if the job was resumed
 	// Unreached names the nodes that have not received the change. They apply it when they reconnect.
 	Unreached []string `json:"unreached"`
-	// Warning is set if the change is in effect, but the connected node could not store it.
+	// Warning is set if the change is in effect, but the connected node could not store it, or if no job matches yet.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -65,10 +67,29 @@ func (c *Client) ResumeAll(ctx context.Context, job string) (ClusterPause, error
 // PauseMatching pauses all jobs whose names match a pattern, on all nodes of the cluster. Each * in the
 // pattern stands for any text, so that "*" covers all jobs.
 func (c *Client) PauseMatching(ctx context.Context, pattern string, request PauseRequest) (ClusterPause, error) {
-	return post[ClusterPause](ctx, c, withQuery("/pause", "match", pattern), request)
+	return c.PauseLabelled(ctx, pattern, Labels{}, request)
+}
+
+// PauseLabelled is PauseMatching for the matching jobs that have all the labels, now or later. The pattern and the labels
+// together identify the pause.
+func (c *Client) PauseLabelled(ctx context.Context, pattern string, labels Labels, request PauseRequest) (ClusterPause, error) {
+	return c.changePause(ctx, "/pause", pattern, labels, request)
 }
 
 // ResumeMatching undoes PauseMatching for the same pattern. Individually paused jobs stay paused.
 func (c *Client) ResumeMatching(ctx context.Context, pattern string) (ClusterPause, error) {
-	return post[ClusterPause](ctx, c, withQuery("/resume", "match", pattern), nil)
+	return c.ResumeLabelled(ctx, pattern, Labels{})
+}
+
+// ResumeLabelled undoes PauseLabelled for the same pattern and labels.
+func (c *Client) ResumeLabelled(ctx context.Context, pattern string, labels Labels) (ClusterPause, error) {
+	return c.changePause(ctx, "/resume", pattern, labels, nil)
+}
+
+func (c *Client) changePause(ctx context.Context, route, pattern string, labels Labels, body any) (ClusterPause, error) {
+	s := Selection{Labels: labels}
+	if err := c.checkSelection(ctx, s); err != nil {
+		return ClusterPause{}, err
+	}
+	return post[ClusterPause](ctx, c, s.addTo(withQuery(route, "match", pattern)), body)
 }

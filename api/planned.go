@@ -8,7 +8,7 @@ const (
 	PlannedSilence = "silence"
 )
 
-// PlannedPeriod is a pause or a silence that begins at a later time, on all nodes. Kind, Job, Match, Node and From
+// PlannedPeriod is a pause or a silence that begins at a later time, on all nodes. Kind, Job, Match, Labels, Node and From
 // identify it. Once it has begun, it also appears as a Pause or a Silence, and can be ended like one.
 type PlannedPeriod struct {
 	Kind string `json:"kind"`
@@ -16,6 +16,8 @@ type PlannedPeriod struct {
 	Job   string `json:"job,omitempty"`
 	Match string `json:"match,omitempty"`
 	Node  string `json:"node,omitempty"`
+	// Labels narrows Match to the jobs that have these labels. With labels, the default of Match is *.
+	Labels Labels `json:"labels,omitzero"`
 
 	// From is at most 90 days ahead, and counts in whole seconds. A pause lasts at most 30 days, and a silence 90.
 	From  Instant `json:"from"`
@@ -32,7 +34,7 @@ type PlannedResult struct {
 	Period *PlannedPeriod `json:"period,omitempty"` // absent if the period was withdrawn
 	// Unreached names the nodes that have not received the change. They apply it when they reconnect.
 	Unreached []string `json:"unreached,omitempty"`
-	// Warning is set if the change was accepted, but may be lost or ignored.
+	// Warning is set if the change was accepted, but may be lost or ignored, or if no job matches yet.
 	Warning string `json:"warning,omitempty"`
 }
 

@@ -2,7 +2,9 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
+	"strings"
 )
 
 // This file contains what only agents of version 0.10 need.
@@ -14,4 +16,16 @@ func (c *Client) checkWithoutHeader(ctx context.Context, resp *http.Response) er
 		return nil
 	}
 	return c.askVersion(ctx)
+}
+
+// checkSelection returns an error if the agent would ignore a part of a selection, and thus act on the wrong jobs.
+func (c *Client) checkSelection(ctx context.Context, s Selection) error {
+	if len(s.Jobs) <= 1 && s.Labels.IsZero() {
+		return nil
+	}
+	version, err := c.Version(ctx)
+	if err == nil && strings.HasPrefix(version, "0.10.") {
+		return fmt.Errorf("%s has version %s, which cannot select jobs by labels or by several patterns: upgrade the agent", c.address, version)
+	}
+	return err
 }

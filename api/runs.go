@@ -36,6 +36,9 @@ type RunQuery struct {
 	Trigger  []string  // see Run.Trigger; missed firings have none
 	From, To time.Time // From <= RunRecord.Time < To
 
+	// Selection adds further patterns to Job, and labels. A record counts by the labels that its job has now.
+	Selection Selection
+
 	Limit  int    // the page size, from 1 to 1,000; the default is 100
 	Cursor string // RunPage.NextCursor of the page before
 
@@ -92,6 +95,9 @@ type RunBucket struct {
 
 // QueryRuns returns one page of the ended runs and missed firings of all nodes.
 func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
+	if err := c.checkSelection(ctx, q.selection()); err != nil {
+		return RunPage{}, err
+	}
 	var foldPolls string
 	if q.FoldPolls {
 		foldPolls = "true"
@@ -102,11 +108,18 @@ func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
 // path appends the query's filters and additional name-value pairs to a route.
 func (q RunQuery) path(route string, more ...string) string {
 	filters := []string{
-		"job", q.Job, "node", q.Node,
-		"status", strings.Join(q.Status, ","), "trigger", strings.Join(q.Trigger, ","),
+		"node", q.Node, "status", strings.Join(q.Status, ","), "trigger", strings.Join(q.Trigger, ","),
 		"from", timeParam(q.From), "to", timeParam(q.To),
 	}
-	return withQuery(route, append(filters, more...)...)
+	return q.selection().addTo(withQuery(route, append(filters, more...)...))
+}
+
+// selection returns Selection with Job among its patterns.
+func (q RunQuery) selection() Selection {
+	if q.Job != "" {
+		q.Selection.Jobs = append([]string{q.Job}, q.Selection.Jobs...)
+	}
+	return q.Selection
 }
 
 // RunRecord returns one run of any node by its ID, even if the job was removed.

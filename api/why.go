@@ -15,6 +15,8 @@ type Why struct {
 	Host      string  `json:"host,omitempty"`
 	Delay     float64 `json:"delay,omitempty"`
 	DelayNode string  `json:"delay_node,omitempty"`
+	// Labels are as in Job.
+	Labels map[string]string `json:"labels,omitempty"`
 	// OnNode is set if the job runs on every node, and the response covers only the node that the request has named (see
 	// [Client.OnNode]).
 	OnNode string `json:"on_node,omitempty"`

@@ -61,5 +61,5 @@ func actionRow(a api.Action) []string {
 	detail := join("; ", target, prefixed("firing ", instantText(a.Firing)), a.Detail, prefixed("run ", a.RunID),
 		prefixed("added ", namesText(a.Added, namedJobs)), prefixed("changed ", namesText(a.Changed, namedJobs)),
 		prefixed("removed ", namesText(a.Removed, namedJobs)), prefixed("claims to be ", a.Claimed))
-	return []string{instantText(a.At), who, a.Action, cmp.Or(a.Job, a.Match), a.Node, detail}
+	return []string{instantText(a.At), who, a.Action, targetOf(cmp.Or(a.Job, a.Match), a.Labels).Text(), a.Node, detail}
 }

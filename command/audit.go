@@ -14,7 +14,7 @@ import (
 )
 
 func auditCommand(c *command) action {
-	c.describe("Check that every due firing has exactly one record", "[options]", `
+	c.describe("Check that every due firing has exactly one record", selectionUsage, `
 Recomputes the firings that were due from the schedules that were in force, and
 compares them with the records of all nodes. After its verdict, it lists the
 jobs that have firings in any column other than RAN:
@@ -28,9 +28,12 @@ jobs that have firings in any column other than RAN:
 
 It also lists the periods that it cannot judge, with the reason.
 
+Names, patterns and -label select jobs. In a pattern, * stands for any text.
+
 Exit codes: 0 no findings, 1 a firing is unaccounted for or ran twice, or the
 request failed, 2 invalid usage.`)
-	job := c.flags.String("job", "", "Audit only the jobs that match this `PATTERN`, such as backup-*.")
+	c.addSelection()
+	c.patternFlag("job")
 	var from, to time.Time
 	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
 		"Audit the firings before this `TIME`; now by default.")
@@ -38,11 +41,11 @@ request failed, 2 invalid usage.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		c.noteEmptyPeriod(from, to)
-		result, err := c.auditWithProgress(ctx, *job, from, to)
-		if err == nil && *job != "" && len(result.Jobs) == 0 {
-			return failf("no job with a schedule matches %q", *job).withHint("yacron2 job list shows all jobs")
+		result, err := c.auditWithProgress(ctx, from, to)
+		if err == nil && !c.selection.IsAll() && len(result.Jobs) == 0 {
+			c.warnf("no job with a schedule matches the selection: yacron2 job list shows all jobs")
 		}
-		if err := c.show(&result, queryError(err), func() { printAudit(c.Env, &result, *all || *job != "") }); err != nil {
+		if err := c.show(&result, queryError(err), func() { printAudit(c.Env, &result, *all || !c.selection.IsAll()) }); err != nil {
 			return err
 		}
 		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
@@ -50,10 +53,10 @@ request failed, 2 invalid usage.`)
 }
 
 // auditWithProgress shows the progress in one line of a terminal, and erases the line at the end.
-func (c *command) auditWithProgress(ctx context.Context, job string, from, to time.Time) (api.Audit, error) {
+func (c *command) auditWithProgress(ctx context.Context, from, to time.Time) (api.Audit, error) {
 	const eraseLine = "\r\x1b[K"
 	shown := false
-	result, err := c.client.AuditWithProgress(ctx, job, from, to, func(p api.AuditProgress) {
+	result, err := c.client.AuditSelection(ctx, c.apiSelection(), from, to, func(p api.AuditProgress) {
 		if shown = c.Terminal(c.Stderr); shown {
 			_, _ = fmt.Fprint(c.Stderr, eraseLine+progressText(p))
 		}

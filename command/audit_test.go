@@ -39,7 +39,7 @@ func TestAudit(t *testing.T) {
 	answer.Jobs = []api.JobAudit{{Name: "new", Due: 1, Ran: 1, NotJudged: []api.AuditPeriod{{Count: 9, Reason: "outvoted"}}}}
 	audit().expect(t, exitOK, []string{"9 firings without a record cannot be judged"}, nil)
 	answer.Jobs = nil
-	audit("-job=typo").expect(t, exitFailed, nil, []string{`no job with a schedule matches "typo"`})
+	audit("-job=typo").expect(t, exitOK, []string{"no firing to judge"}, []string{"no job with a schedule matches"})
 	audit("-from=soon").expect(t, exitMisuse, nil, []string{"-from"})
 	run(t, map[string]string{envAddress: nobody}, "audit").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/mitchellh/cli"
+
+	"github.com/yacron2/yacron2/internal/jobset"
 )
 
 // command is one command of the program: its help, its options and its state during a run.
@@ -21,11 +23,13 @@ type command struct {
 	flags    flagSet
 	run      action
 
-	args     []string // positional arguments
-	job      string   // the argument of a command that takes a job
-	format   string
-	csv      bool // -format may be csv
-	nodeOnly bool // -cluster=false
+	args      []string // positional arguments
+	job       string   // the argument of a command that takes a job
+	selecting selectionOptions
+	selection jobset.Selection // of a command that takes a set of jobs
+	format    string
+	csv       bool // -format may be csv
+	nodeOnly  bool // -cluster=false
 	connection
 
 	misuseFails bool // invalid usage gives exitFailed, because exitMisuse has another meaning
@@ -40,7 +44,8 @@ type argument int
 const (
 	argNone argument = iota
 	argJob
-	argJobs     // one job, or none if options choose several
+	argJobs     // one job, or none
+	argJobSet   // any number of names or patterns, which -label narrows
 	argNode     // one node, or none
 	argNodeTags // a node, and its tags as one word
 	argPaths
@@ -140,7 +145,7 @@ func (c *command) parse(args []string) error {
 		most = 0
 	case argNodeTags:
 		most = 2
-	case argPaths:
+	case argPaths, argJobSet:
 		most = len(c.args)
 	}
 	if len(c.args) > 0 && (c.takes == argJob || c.takes == argJobs) {
@@ -153,6 +158,8 @@ func (c *command) parse(args []string) error {
 		return usagef("-format=%s: must be table%s or json", c.format, textIf(c.csv, ", csv"))
 	case c.takes == argJob && c.job == "":
 		return usagef("a job name is required")
+	case c.takes == argJobSet:
+		return c.parseSelection()
 	}
 	return nil
 }

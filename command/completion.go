@@ -61,7 +61,7 @@ func completionScript(shell, path string) string {
 // AutocompleteArgs completes the arguments of the command.
 func (c *command) AutocompleteArgs() complete.Predictor {
 	switch c.takes {
-	case argJob, argJobs:
+	case argJob, argJobs, argJobSet:
 		return complete.PredictFunc(c.predictJobs)
 	case argPaths:
 		return complete.PredictFiles("*")

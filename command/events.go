@@ -77,7 +77,7 @@ func eventText(e *api.Event) (subject, text string) {
 		if e.Kind == api.EventPaused {
 			text = health.PauseText(e.Pause)
 		}
-		subject = cmp.Or(e.Pause.Match, subject)
+		subject = targetOf(cmp.Or(e.Pause.Match, subject), e.Pause.Labels).Text()
 	case e.Lost != nil:
 		text = "some events are missing here"
 		if *e.Lost > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 )
 
 func jobShowCommand(c *command) action {
@@ -28,7 +29,7 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 	})
 }
 
-// keysInSummary are the keys of a job that printJob shows.
+// keysInSummary are the keys of a job that printJob shows, in addition to the labels.
 var keysInSummary = []string{"command", "schedule", "after", "description"}
 
 // printDefinition prints the other keys of the job in the arguments.
@@ -40,7 +41,7 @@ func (c *command) printDefinition(ctx context.Context) {
 	}
 	var rows [][2]string
 	for _, v := range d.Values {
-		if !slices.Contains(keysInSummary, v.Key) {
+		if !slices.Contains(keysInSummary, v.Key) && !strings.HasPrefix(v.Key, "labels.") {
 			rows = append(rows, labelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
 		}
 	}
@@ -67,6 +68,7 @@ func printJob(e Env, job *api.Job) {
 		rows = append(rows, runningRow(r))
 	}
 	add("Description", job.Description)
+	add("Labels", strings.Join(jobset.Pairs(job.Labels), ", "))
 	if job.Health != nil {
 		rows = append(rows, conditionRows(job.Health, e.Now())...)
 	} else {

@@ -8,43 +8,49 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func jobListCommand(c *command) action {
-	c.describe("List the jobs", "[options]", `
+	c.describe("List the jobs", selectionUsage, `
 Lists the jobs in configuration order, with their current runs and latest
-results on all nodes. With -format=json, prints the response of GET /jobs.`)
+results on all nodes. With -format=json, prints the response of GET /jobs.
+
+Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
-	var patterns []string
-	c.flags.list(&patterns, "match", "List only the jobs that match this `PATTERN`, such as backup-*. Can be repeated.")
+	c.addSelection()
+	c.patternFlag("match")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		q := api.JobQuery{Host: *node}
-		if len(patterns) == 1 { // The agent accepts only one pattern.
-			q.Match = patterns[0]
+		if len(c.selection.Patterns) == 1 { // A JobQuery has only one pattern.
+			q.Match = c.selection.Patterns[0]
 		}
 		jobs, err := c.scopedClient().QueryJobs(ctx, q)
-		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !matchesAny(patterns, j.Name) })
-		if err == nil && *node != "" {
+		if err != nil {
+			return err
+		}
+		var removed []api.RemovedRun
+		if c.format != formatJSON {
+			removed = c.removedRuns(ctx, c.selectsRemoved)
+		}
+		if err := c.checkSelection(ctx, jobs, removed); err != nil {
+			return err
+		}
+		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.selects(j) })
+		if *node != "" {
 			jobs, err = c.mayRunOn(ctx, *node, jobs)
+			removed = slices.DeleteFunc(removed, func(r api.RemovedRun) bool { return r.Node != *node })
 		}
 		return c.show(append([]api.Job{}, jobs...), err, func() {
-			if len(jobs) == 0 && (len(patterns) > 0 || *node != "") {
+			if len(jobs) == 0 && (!c.selection.IsAll() || *node != "") {
 				c.printf("No job matches.\n")
 			} else {
 				printJobs(c.Env, jobs)
 			}
-			removed := c.removedRuns(ctx, func(r api.RemovedRun) bool { return matchesAny(patterns, r.Job) && (*node == "" || r.Node == *node) })
 			printRemovedRuns(c.Env, removed, math.MaxInt)
 		})
 	}
-}
-
-// matchesAny reports whether the -match options select a job. No pattern, or an empty one, selects all jobs.
-func matchesAny(patterns []string, job string) bool {
-	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == "" || history.Match(pattern, job) })
 }
 
 // mayRunOn removes the shared jobs that do not select a node.

@@ -24,11 +24,11 @@ func TestJobListSelectsJobs(t *testing.T) {
 		"-match on-*":            "on-voters on-web on-each",
 		"-match o*n -node web02": "own@web02",
 		"-match *web -match w*":  "on-web withheld",
-		"-match none":            "",
+		"-match none*":           "",
 	} {
 		jobs := runJSON[[]api.Job](t, env, "job list "+options, exitOK)
 		assert.Equal(t, want, strings.Join(each(jobs, func(j api.Job) string { return j.Name + prefixed("@", j.Host) }), " "), options)
 	}
-	run(t, env, "job", "list", "-match", "none").expect(t, exitOK, []string{"No job matches."}, nil)
+	run(t, env, "job", "list", "-match", "none*").expect(t, exitOK, []string{"No job matches."}, []string{"no job matches none*"})
 	run(t, env, "job", "list", "-node", "wbe01").expect(t, exitFailed, nil, []string{`no node has the name "wbe01"`})
 }

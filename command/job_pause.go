@@ -1,10 +1,8 @@
 package command
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -20,19 +19,21 @@ const maxPause = 30 * 24 * time.Hour
 
 // pauseTarget holds the options that select the jobs and nodes of a pause.
 type pauseTarget struct {
-	patterns   []string // of job names; none: the job in the arguments
-	everywhere bool
-	node       string // "": the connected one
+	hasPatterns bool // the selection has more than names of jobs
+	all         bool
+	everywhere  bool
+	node        string // "": the connected one
 }
 
-func pauseFlags(flags flagSet) *pauseTarget {
-	t := &pauseTarget{}
+func pauseFlags(c *command) *pauseTarget {
+	t, flags := &pauseTarget{}, c.flags
+	c.addSelection()
 	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
-		if all {
-			t.patterns = append(t.patterns, "*")
+		if t.all = all; all {
+			c.selecting.patterns = append(c.selecting.patterns, "*")
 		}
 	})
-	flags.list(&t.patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
+	flags.list(&c.selecting.patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
 	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later. This is the default; -cluster=false means the connected node only.", func(on bool) { t.everywhere = on })
 	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only.")
 	return t
@@ -46,9 +47,9 @@ func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
 	switch {
 	case t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
 		return usagef("-node is empty")
-	case t.node != "" && (t.everywhere || len(t.patterns) > 0):
-		return usagef("-node cannot be combined with -cluster, -all or -match")
-	case len(t.patterns) > 0:
+	case t.node != "" && (t.everywhere || t.hasPatterns):
+		return usagef("-node cannot be combined with -cluster, -all, -label or a pattern")
+	case c.job == "":
 	case !t.everywhere:
 		t.node, err = c.chooseNamedNode(ctx, t.node)
 	default: // the pause covers all jobs of that name, so any host that has one will do
@@ -68,51 +69,57 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
 	}
 }
 
-// forEach returns an action that calls change for each pattern, or with the pattern "" for the job in the arguments.
-// jobs describes the selection.
+// forEach returns an action that calls change for each pattern, and with the pattern "" for each name of a job, which is
+// then in c.job. jobs describes the name or the pattern.
 func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, pattern, jobs string) error) action {
 	return func(ctx context.Context) error {
 		switch {
-		case slices.Contains(t.patterns, ""):
+		case slices.Contains(c.selecting.patterns, ""):
 			return usagef("-match is empty")
-		case len(t.patterns) == 0 && c.job == "":
-			return usagef("specify a job, -all or -match")
-		case len(t.patterns) == 0:
+		case t.all && len(c.args) > 0:
+			return usagef("a job name cannot be combined with -all")
+		case c.selection.IsAll():
+			return usagef("specify a job, a pattern, -label or -all")
+		}
+		names := make(map[string]bool)
+		for _, text := range c.targetPatterns() {
+			names[text] = c.namesOneJob(ctx, text)
+			t.hasPatterns = t.hasPatterns || !names[text]
+		}
+		given := *t
+		return c.changeEach(c.targetPatterns(), func(text string) error {
+			*t, c.job = given, ""
+			if !names[text] {
+				return change(ctx, text, plain(matchText(targetOf(text, c.labels()))))
+			}
+			c.job = text
 			err := change(ctx, "", plain(c.job))
 			if api.CodeOf(err) == api.CodeAskVoter && t.everywhere {
 				return c.explain(err).withHint("to act only on this worker, give its name with -node")
 			}
 			return err
-		case len(c.args) > 0:
-			return usagef("a job name cannot be combined with -all or -match")
-		}
-		stdout, code := c.Stdout, exitOK
-		printsList, results := c.format == formatJSON && len(t.patterns) > 1, []json.RawMessage{}
-		for _, pattern := range lists.Distinct(t.patterns) {
-			var result bytes.Buffer
-			if printsList {
-				c.Stdout = &result
-			}
-			if code = max(code, c.report(change(ctx, pattern, plain(matchText(pattern))))); code == exitMisuse {
-				return exitCode(code)
-			}
-			if result.Len() > 0 {
-				results = append(results, result.Bytes())
-			}
-		}
-		if c.Stdout = stdout; printsList {
-			return cmp.Or[error](c.json(results, "  "), exitCode(code))
-		}
-		return exitCode(code)
+		})
 	}
 }
 
-// matchText names the jobs that a pattern selects.
-func matchText(pattern string) string {
-	if pattern == "*" {
-		return "all jobs"
+// namesOneJob reports whether a pause is about one job instead of a pattern. The name of a job can contain *.
+func (c *command) namesOneJob(ctx context.Context, text string) bool {
+	switch {
+	case len(c.selection.Labels) > 0 || !slices.Contains(c.args, text):
+		return false
+	case !jobset.IsPattern(text):
+		return true
 	}
-	return "the jobs that match " + pattern
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: text}) // The next request reports an error.
+	return len(jobs) > 0
+}
+
+// matchText names the jobs of a pause.
+func matchText(target jobset.Target) string {
+	if target.Pattern == "*" {
+		return "all jobs" + strings.TrimPrefix(target.Text(), "*")
+	}
+	return "the jobs that match " + target.Text()
 }
 
 // planned returns the planned pause of the selected jobs that begins at a time.
@@ -121,11 +128,11 @@ func (t *pauseTarget) planned(c *command, pattern string, from time.Time) (api.P
 		return api.PlannedPeriod{}, usagef("a planned pause applies to all nodes, so -from cannot be limited to one node").
 			withHint("to take a node out of service, use yacron2 node drain; to stop its alerts, use yacron2 silence -node")
 	}
-	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: pattern, From: api.At(from)}, nil
+	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: pattern, Labels: c.labels(), From: api.At(from)}, nil
 }
 
 func pauseCommand(c *command) action {
-	c.describe("Pause jobs on all nodes", "[options] [JOB]", `
+	c.describe("Pause jobs on all nodes", selectionUsage, `
 Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Retries, and the rounds of a step in a chain, wait and
 run after the pause. Current runs continue, and yacron2 run still works.
@@ -134,15 +141,16 @@ With a data directory, a pause survives restarts.
 -from plans a pause that begins later, always on all nodes. yacron2 status lists
 the planned pauses that begin within a week.
 
-A pause applies to all nodes, unless you set -node. -all and -match also cover
-jobs added later; to exempt one, use yacron2 resume JOB.
+Each name or pattern is a pause of its own, and -label narrows each of them. A
+pause applies to all nodes, unless you set -node. Patterns and labels also cover
+jobs that match later; to exempt one, use yacron2 resume JOB.
 
 If the pause has reached no node that can run the job, the command fails, and
 says whether the pause will still take effect.
 
 Exit codes: 0 paused, 1 the request failed or has reached no node that can run
 the job, 2 invalid usage.`)
-	target := pauseFlags(c.flags)
+	target := pauseFlags(c)
 	period := periodFlags(c.flags, api.PlannedPause, maxPause)
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
@@ -168,14 +176,14 @@ the job, 2 invalid usage.`)
 		var result api.ClusterPause
 		switch {
 		case pattern != "":
-			result, err = c.client.PauseMatching(ctx, pattern, request)
+			result, err = c.client.PauseLabelled(ctx, pattern, c.labels(), request)
 		case target.everywhere:
 			result, err = c.client.PauseAll(ctx, c.job, request)
 		default:
 			pause, err := c.client.Pause(ctx, c.job, request)
 			if err == nil {
 				defer target.warnOtherNodes(ctx, c)
-				defer warnNotStored(c.Env, pause.Warning)
+				defer printWarning(c.Env, pause.Warning)
 			}
 			if err := c.show(pause, err, func() {
 				c.printf("Paused %s %s until %s.\n", plain(c.job), c.placeText(target.node), instantText(pause.Until))
@@ -185,7 +193,7 @@ the job, 2 invalid usage.`)
 			}
 			return c.checkNodeCanRun(ctx, target.node)
 		}
-		defer warnNotStored(c.Env, result.Warning)
+		defer printWarning(c.Env, result.Warning)
 		err = c.show(result, err, func() {
 			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
 			if pattern == "" {
@@ -219,7 +227,7 @@ func (c *command) explainPause(ctx context.Context, node string) {
 
 // explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
 func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
-	jobs, _ := c.client.QueryJobs(ctx, api.JobQuery{Match: pattern}) // they are paused in any case
+	jobs, _ := c.client.QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()}) // they are paused in any case
 	var steps []string
 	for _, j := range jobs {
 		if len(j.After) > 0 {
@@ -240,12 +248,12 @@ func reachText(unreached []string) string {
 }
 
 func resumeCommand(c *command) action {
-	c.describe("End the pauses of jobs", "[options] [JOB]", `
+	c.describe("End the pauses of jobs", selectionUsage, `
 Ends a job's pauses on all nodes, and names any that it could not end. The job
 runs again at its next scheduled time.
 
--all and -match end a pause that was created with the same option. They list
-the other pauses of these jobs, which remain.
+A pattern, -label or -all ends the pause that was created with the same pattern
+and labels, and lists the other pauses of these jobs, which remain.
 
 A planned pause that has begun ends like any other pause on all nodes. To
 withdraw a later one, give its start with -from.
@@ -253,7 +261,7 @@ withdraw a later one, give its start with -from.
 Exit codes: 0 resumed, 1 the request failed or has reached no node that can run
 the job, or there was no pause to end on a single node or with -from, 2 invalid
 usage.`)
-	target := pauseFlags(c.flags)
+	target := pauseFlags(c)
 	from := withdrawFlag(c.flags, api.PlannedPause)
 	return target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		if !from.IsZero() {
@@ -281,14 +289,14 @@ usage.`)
 
 // resumeMatching ends the pause of a pattern. jobs describes the pattern.
 func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) error {
-	result, err := c.client.ResumeMatching(ctx, pattern)
+	result, err := c.client.ResumeLabelled(ctx, pattern, c.labels())
 	if err != nil {
 		return err
 	}
 	err = c.printRemainingPauses(ctx, pattern, jobs, reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
-	warnNotStored(c.Env, result.Warning)
-	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern})
+	printWarning(c.Env, result.Warning)
+	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern, Labels: c.labels()})
 	return cmp.Or(err, c.checkReach(ctx, pattern, result.Unreached))
 }
 
@@ -301,7 +309,7 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 	}
 	c.printf("Resumed %s %s.\n", plain(c.job), reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
-	warnNotStored(c.Env, result.Warning)
+	printWarning(c.Env, result.Warning)
 	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
 	remaining := each(append(unaware, c.pausesOfJob(ctx)...), func(p api.Pause) string { return health.PauseText(&p) })
 	for _, pause := range lists.Distinct(remaining) {
@@ -326,7 +334,7 @@ func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
 func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, where string) error {
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern})
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()})
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}
@@ -343,8 +351,11 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 		paused++
 		if end := health.ResumeJob(&j, pause); !listed[end] {
 			listed[end] = true
-			rows = append(rows, []string{cmp.Or(pause.Match, j.Name) + prefixed(" on ", pausedNodes(&j)), instantText(pause.Until), string(pause.By), end})
+			rows = append(rows, []string{targetOf(cmp.Or(pause.Match, j.Name), pause.Labels).Text() + prefixed(" on ", pausedNodes(&j)), instantText(pause.Until), string(pause.By), end})
 		}
+	}
+	if len(jobs) == 0 {
+		c.warnf("no job matches %s", targetOf(pattern, c.labels()).Text())
 	}
 	if paused == 0 {
 		c.printf("Resumed %s %s.\n", selected, where)
@@ -355,8 +366,8 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 	return nil
 }
 
-// warnNotStored prints the agent's warning that a change could not be stored, if there is one.
-func warnNotStored(e Env, warning string) {
+// printWarning prints a warning, unless it is "".
+func printWarning(e Env, warning string) {
 	if warning != "" {
 		e.warnf("%s", warning)
 	}

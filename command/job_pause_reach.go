@@ -19,7 +19,7 @@ func (c *command) checkReach(ctx context.Context, pattern string, unreached []st
 	if len(unreached) == 0 {
 		return nil
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job, Match: pattern})
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job, Match: pattern, Labels: c.labels()})
 	var cluster api.Cluster
 	if err == nil {
 		cluster, err = c.client.Cluster(ctx)

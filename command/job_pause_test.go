@@ -80,15 +80,15 @@ func TestJobPause(t *testing.T) {
 	if asked != "POST /pause?match=%2A" || body != `{"seconds":3600,"note":"new disks","by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)
 	}
-	run(t, env, "job", "resume", "-match=backup-*").expect(t, exitOK, []string{"Resumed the jobs that match backup-* on all nodes.\n"}, nil)
+	run(t, env, "job", "resume", "-match=backup-*").expect(t, exitOK, []string{"Resumed the jobs that match backup-* on all nodes.\n"}, []string{"no job matches"})
 	if asked != "POST /resume?match=backup-%2A" {
 		t.Errorf("sent %s", asked)
 	}
 	for _, verb := range []string{"pause", "resume"} {
-		run(t, env, "job", verb, "-all", "backup").expect(t, exitMisuse, nil, []string{"a job name cannot be combined with -all or -match"})
+		run(t, env, "job", verb, "-all", "backup").expect(t, exitMisuse, nil, []string{"a job name cannot be combined with -all"})
 		run(t, env, "job", verb, "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup", did you mean "backup"?`})
 		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"specify a job"})
-		run(t, env, "job", verb, "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
+		run(t, env, "job", verb, "bakcup", "backup").expect(t, exitFailed, []string{"d backup on all nodes"}, []string{`no job "bakcup"`})
 	}
 	for _, length := range []string{"", "x", "5", "-1h", "0s", "31d", "721h", "d", "NaNd", "1e300d"} {
 		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, exitMisuse, nil, []string{"must be 1s to 30d"})
@@ -120,20 +120,12 @@ jobs:
   - {name: billing-a, command: exit 0, schedule: manual}
   - {name: other, command: exit 0, schedule: manual}
 `)
-	paused := func() (names []string) {
-		for _, job := range runJSON[[]api.Job](t, env, "job list", exitOK) {
-			if job.Paused != nil {
-				names = append(names, job.Name)
-			}
-		}
-		return names
-	}
 	assert.Len(t, runJSON[[]api.ClusterPause](t, env, "pause -match export-* -match billing-*", exitOK), 2, "results")
-	assert.Equal(t, []string{"export-a", "billing-a"}, paused(), "paused jobs")
+	assert.Equal(t, []string{"export-a", "billing-a"}, pausedJobs(t, env), "paused jobs")
 	run(t, env, "resume", "-match", "export-*", "-match", "billing-*").expect(t, exitOK, []string{"match export-*", "match billing-*"}, nil)
-	assert.Empty(t, paused(), "paused jobs after resume")
-	run(t, env, "pause", "-match", "typo-*", "-match", "o*").expect(t, exitFailed, []string{"match o*"}, []string{"no job matches 'typo-*'"})
-	assert.Equal(t, []string{"other"}, paused(), "paused jobs after a misspelled pattern")
+	assert.Empty(t, pausedJobs(t, env), "paused jobs after resume")
+	run(t, env, "pause", "-match", "typo", "-match", "o*").expect(t, exitFailed, []string{"match o*"}, []string{"no job matches 'typo'"})
+	assert.Equal(t, []string{"other"}, pausedJobs(t, env), "paused jobs after a misspelled name")
 	run(t, env, "pause", "other", "-match", "").expect(t, exitMisuse, nil, []string{"-match is empty"})
 }
 

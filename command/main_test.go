@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 
 	"github.com/stretchr/testify/require"
@@ -157,7 +158,7 @@ var emptyAnswers = map[string]string{
 func selectJobs(jobs []api.Job, query url.Values) []api.Job {
 	name, match, host := query.Get("name"), query.Get("match"), query.Get("host")
 	return slices.DeleteFunc(slices.Clone(jobs), func(j api.Job) bool {
-		return name != "" && j.Name != name || !matchesAny([]string{match}, j.Name) || host != "" && j.Host != "" && j.Host != host
+		return name != "" && j.Name != name || match != "" && !jobset.Match(match, j.Name) || host != "" && j.Host != "" && j.Host != host
 	})
 }
 

@@ -121,18 +121,20 @@ func valueOf(d api.Definition, key string) string {
 
 // marksOf returns the marks of a job.
 func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jobMarks {
-	matches := func(pattern string) bool { return history.Match(pattern, j.Name) }
+	matches := func(pattern string, labels api.Labels) bool {
+		return targetOf(pattern, labels).Matches(j.Name, j.Labels)
+	}
 	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
 	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
 		m.Pauses = append(m.Pauses, *j.Paused)
 	}
 	for _, s := range silences {
-		if matches(s.Match) {
+		if matches(s.Match, s.Labels) {
 			m.Silences = append(m.Silences, s)
 		}
 	}
 	for _, p := range planned {
-		if p.Job == j.Name || matches(p.Match) {
+		if p.Job == j.Name || matches(p.Match, p.Labels) {
 			m.Planned = append(m.Planned, p)
 		}
 	}
@@ -168,7 +170,7 @@ func (m jobMarks) texts() (texts []string) {
 		texts = append(texts, "its pause "+health.PauseText(&p))
 	}
 	for _, s := range m.Silences {
-		texts = append(texts, "its silence ("+silenceSubject(s.Match, s.Node)+") until "+instantText(s.Until)+prefixed(" by ", s.By)+prefixed(": ", s.Note))
+		texts = append(texts, "its silence ("+silenceSubject(s)+") until "+instantText(s.Until)+prefixed(" by ", s.By)+prefixed(": ", s.Note))
 	}
 	for _, p := range m.Planned {
 		texts = append(texts, "its planned "+p.Kind+" from "+instantText(p.From)+" until "+instantText(p.Until)+prefixed(" by ", p.By)+prefixed(": ", p.Note))

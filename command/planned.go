@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/timetext"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // This file has the options that say when a pause or a silence applies, and handles the periods that begin later.
@@ -121,7 +121,7 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 
 // checkPlanning prints the warnings about the change of a period. For a pause, it returns the result of checkReach.
 func (c *command) checkPlanning(ctx context.Context, period *api.PlannedPeriod, result api.PlannedResult) error {
-	warnNotStored(c.Env, result.Warning)
+	printWarning(c.Env, result.Warning)
 	warnUnreached(c.Env, result.Unreached)
 	if period.Kind != api.PlannedPause {
 		return nil
@@ -147,7 +147,7 @@ func (s *overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
 func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod) {
 	for _, p := range c.laterPeriods(ctx) {
-		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Node == ended.Node {
+		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Labels == ended.Labels && p.Node == ended.Node {
 			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
 		}
 	}
@@ -175,7 +175,7 @@ func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
 	case p.Match == "":
 		return p.Node == host
 	}
-	return history.Match(p.Match, why.Name) && (p.Node == "" || host == "" || p.Node == host)
+	return targetOf(p.Match, p.Labels).Matches(why.Name, why.Labels) && (p.Node == "" || host == "" || p.Node == host)
 }
 
 // printPeriods prints the table of "status".
@@ -192,19 +192,26 @@ func printPeriods(e Env, periods []api.PlannedPeriod) {
 // periodSubject returns a text such as "pause of all jobs".
 func periodSubject(p *api.PlannedPeriod) string {
 	if p.Kind == api.PlannedSilence {
-		return "silence of " + silenceSubject(p.Match, p.Node)
+		return "silence of " + silenceSubject(silenceOf(p))
 	}
-	return "pause of " + cmp.Or(p.Job, matchText(p.Match))
+	return "pause of " + cmp.Or(p.Job, matchText(targetOf(p.Match, p.Labels)))
+}
+
+// silenceOf returns the subject of a planned silence.
+func silenceOf(p *api.PlannedPeriod) api.Silence {
+	return api.Silence{Match: p.Match, Labels: p.Labels, Node: p.Node}
 }
 
 // withdrawLine returns the command line that withdraws a period.
 func withdrawLine(p *api.PlannedPeriod) string {
 	from := []string{"-from", p.From.UTC().Format(time.RFC3339)}
 	if p.Kind == api.PlannedSilence {
-		return unsilenceLine(api.Silence{Match: p.Match, Node: p.Node}, from...)
+		return unsilenceLine(silenceOf(p), from...)
 	}
 	subject := []string{p.Job}
 	switch {
+	case p.Match == "*" && !p.Labels.IsZero():
+		subject = nil
 	case p.Match == "*":
 		subject = []string{"-all"}
 	case p.Match != "":
@@ -212,5 +219,5 @@ func withdrawLine(p *api.PlannedPeriod) string {
 	case strings.HasPrefix(p.Job, "-"):
 		subject = []string{"--", p.Job}
 	}
-	return shellJoin(slices.Concat([]string{"yacron2", "resume"}, from, subject)...)
+	return shellJoin(slices.Concat([]string{"yacron2", "resume"}, from, jobset.Options(p.Labels.Map()), subject)...)
 }

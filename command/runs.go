@@ -20,19 +20,23 @@ import (
 const runsPerPage = 1000
 
 func runsCommand(c *command) action {
-	c.describe("List the runs and missed firings of all jobs", "[options]", `
+	c.describe("List the runs and missed firings of all jobs", selectionUsage, `
 Lists the finished runs and missed firings of all jobs and nodes, newest first.
 A run is listed at its start, and a missed firing at its scheduled time. The
 table shows only the newest of consecutive polls, and -summary ignores polls.
+
+Names, patterns and -label select jobs. In a pattern, * stands for any text.
+-label goes by the labels that the jobs have now.
 
 TIME is a duration ago (2h, 7d), a time of day (02:00), a date (2026-03-29) or
 RFC 3339. Without an offset it is in UTC. For example:
 
   yacron2 runs -status=failure,lost -from=02:00 -to=04:00
-  yacron2 runs -job='backup-*' -from=30d -format=csv >backups.csv
+  yacron2 runs 'backup-*' -from=30d -format=csv >backups.csv
   yacron2 runs -summary -from=22:00 -to=06:00`)
 	var q api.RunQuery
-	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
+	c.addSelection()
+	c.patternFlag("job")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
 	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
@@ -46,6 +50,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 		if *n < 0 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
+		q.Selection = c.apiSelection()
 		c.noteEmptyPeriod(q.From, q.To)
 		if *summary {
 			return c.printRunSummary(ctx, q, *n)
@@ -69,6 +74,9 @@ RFC 3339. Without an offset it is in UTC. For example:
 				return err
 			}
 			if q.Cursor = page.NextCursor; last {
+				if out.count == 0 {
+					c.warnIfNoJobMatches(ctx)
+				}
 				noteCoverage(c.Env, page, q.From, q.To)
 				return nil
 			}

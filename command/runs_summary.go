@@ -28,6 +28,9 @@ func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int
 	default:
 		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, each(totals, totalCells), "no runs")
 	}
+	if len(totals) == 0 {
+		c.warnIfNoJobMatches(ctx)
+	}
 	if len(answer.Omitted) > 0 {
 		c.hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", plain(namesText(answer.Omitted, listedItems)))
 	}

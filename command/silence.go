@@ -9,23 +9,25 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 )
 
 // maxSilence is the limit of the API.
 const maxSilence = 90 * 24 * time.Hour
 
 func silenceCommand(c *command) action {
-	c.describe("Stop the alerts about some jobs or a host for a time", "[options] [PATTERN]", `
-Silences the problems of the jobs whose names match the pattern, in which *
-stands for any text. With -node, the pattern applies only to that host. -node
-without a pattern covers the host's own problems, and its Local, EveryNode and
-crontab jobs. A lost majority cannot be silenced.
+	c.describe("Stop the alerts about some jobs or a host for a time", selectionUsage, `
+Silences the problems of some jobs. Each name or pattern is a silence of its
+own, and -label narrows each of them. In a pattern, * stands for any text. With
+-node, the silence applies only to that host. -node alone covers the host's own
+problems, and its Local, EveryNode and crontab jobs. A lost majority cannot be
+silenced.
 
 onProblem does not send a silenced problem until the silence ends. yacron2
 status still shows the problem, but does not fail because of it. The jobs keep
 running, and their own hooks, such as onFailure, are not affected.
 
-A new silence replaces one with the same pattern and node. -from plans a
+A new silence replaces one with the same pattern, labels and node. -from plans a
 silence that begins later, and replaces only one that has the same start.
 
 Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
@@ -34,10 +36,7 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 	note := c.flags.String("note", "", "`TEXT` that explains the silence, shown by status.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the silence, $USER by default.")
 	c.formatFlag()
-	return func(ctx context.Context) error {
-		if err := c.checkSilenceTarget(*node); err != nil {
-			return err
-		}
+	return c.forEachSilence(node, func(ctx context.Context, s api.Silence) error {
 		length, err := period.duration(c.Now())
 		if err != nil {
 			return err
@@ -45,26 +44,29 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 		author := cmp.Or(*by, c.Getenv("USER"))
 		if period.isPlanned() {
 			return c.planPeriod(ctx, api.PlannedPeriod{
-				Kind: api.PlannedSilence, Match: c.job, Node: *node,
+				Kind: api.PlannedSilence, Match: s.Match, Labels: s.Labels, Node: s.Node,
 				From: api.At(*period.from), Until: api.At(period.from.Add(length)), Note: *note, By: author,
 			})
 		}
-		result, err := c.client.Silence(ctx, api.SilenceRequest{Match: c.job, Node: *node, Seconds: new(length.Seconds()), Note: *note, By: author})
+		result, err := c.client.Silence(ctx, api.SilenceRequest{
+			Match: s.Match, Labels: s.Labels, Node: s.Node, Seconds: new(length.Seconds()), Note: *note, By: author,
+		})
 		if err != nil {
 			return silenceError(err)
 		}
 		defer c.warnOfSilence(result)
 		return c.show(result, nil, func() {
-			c.printf("Silenced %s until %s.\n", plain(silenceSubject(c.job, *node)), instantText(result.Silence.Until))
+			c.printf("Silenced %s until %s.\n", plain(silenceSubject(s)), instantText(result.Silence.Until))
 			c.printf("To end the silence early: %s\n", plain(unsilenceLine(*result.Silence)))
 		})
-	}
+	})
 }
 
 func unsilenceCommand(c *command) action {
-	c.describe("End a silence early", "[options] [PATTERN]", `
-Ends the silence that was created with the same pattern and -node. onProblem
-then sends the problems that are still open. yacron2 status lists the silences.
+	c.describe("End a silence early", selectionUsage, `
+Ends the silence that was created with the same pattern, labels and -node.
+onProblem then sends the problems that are still open. yacron2 status lists the
+silences.
 
 A planned silence that has begun ends in the same way. To withdraw a later one,
 give its start with -from.
@@ -73,39 +75,42 @@ Exit codes: 0 ended, 1 the request failed or there is no such silence,
 2 invalid usage.`)
 	node := c.flags.String("node", "", "The `NODE` of the silence.")
 	from := withdrawFlag(c.flags, api.PlannedSilence)
-	return func(ctx context.Context) error {
-		if err := c.checkSilenceTarget(*node); err != nil {
-			return err
-		}
-		planned := api.PlannedPeriod{Kind: api.PlannedSilence, Match: c.job, Node: *node, From: api.At(*from)}
+	return c.forEachSilence(node, func(ctx context.Context, s api.Silence) error {
+		planned := api.PlannedPeriod{Kind: api.PlannedSilence, Match: s.Match, Labels: s.Labels, Node: s.Node, From: api.At(*from)}
 		if !from.IsZero() {
 			return c.withdrawPeriod(ctx, planned)
 		}
-		result, err := c.client.Unsilence(ctx, c.job, *node)
+		result, err := c.client.EndSilence(ctx, api.UnsilenceRequest{Match: s.Match, Labels: s.Labels, Node: s.Node})
 		if api.StatusOf(err) == http.StatusNotFound {
-			return c.noSuchSilence(ctx, *node)
+			return c.noSuchSilence(ctx, s)
 		}
 		if err != nil {
 			return silenceError(err)
 		}
-		c.printf("Ended the silence of %s.\n", plain(silenceSubject(c.job, *node)))
+		c.printf("Ended the silence of %s.\n", plain(silenceSubject(s)))
 		c.warnOfSilence(result)
 		c.noteLaterPeriods(ctx, planned)
 		return nil
-	}
+	})
 }
 
-// checkSilenceTarget also rejects empty values, so that an unset shell variable cannot widen a silence.
-func (c *command) checkSilenceTarget(node string) error {
-	switch {
-	case len(c.args) > 0 && c.job == "":
-		return usagef("the pattern is empty")
-	case c.flags.given("node") && node == "":
-		return usagef("-node is empty")
-	case c.job == "" && node == "":
-		return usagef("specify a job name pattern, -node or both")
+// forEachSilence adds -label, and returns an action that calls change for each silence that the command line names. The
+// action rejects an empty node, so that an unset shell variable cannot widen a silence.
+func (c *command) forEachSilence(node *string, change func(context.Context, api.Silence) error) action {
+	c.addSelection()
+	return func(ctx context.Context) error {
+		switch {
+		case c.flags.given("node") && *node == "":
+			return usagef("-node is empty")
+		case c.selection.IsAll() && *node == "":
+			return usagef("specify a job name pattern, -label or -node")
+		case c.selection.IsAll():
+			return change(ctx, api.Silence{Node: *node})
+		}
+		return c.changeEach(c.targetPatterns(), func(pattern string) error {
+			return change(ctx, api.Silence{Match: pattern, Labels: c.labels(), Node: *node})
+		})
 	}
-	return nil
 }
 
 // silenceError explains an unknown job or node, and invalid options.
@@ -117,12 +122,12 @@ func silenceError(err error) error {
 }
 
 // noSuchSilence returns an error that suggests the commands for the existing silences.
-func (c *command) noSuchSilence(ctx context.Context, node string) error {
+func (c *command) noSuchSilence(ctx context.Context, named api.Silence) error {
 	silences, err := c.client.Silences(ctx)
 	if err != nil {
 		return err
 	}
-	f := failf("there is no silence of %s", silenceSubject(c.job, node))
+	f := failf("there is no silence of %s", silenceSubject(named))
 	for _, s := range silences[:min(len(silences), listedItems)] {
 		f = f.withHint("to end a different silence: %s", unsilenceLine(s))
 	}
@@ -142,11 +147,11 @@ func (c *command) warnOfSilence(result api.SilenceResult) {
 }
 
 // silenceSubject names what a silence covers.
-func silenceSubject(match, node string) string {
-	if match == "" {
-		return "node " + node
+func silenceSubject(s api.Silence) string {
+	if s.Match == "" {
+		return "node " + s.Node
 	}
-	return match + prefixed(" on ", node)
+	return targetOf(s.Match, s.Labels).Text() + prefixed(" on ", s.Node)
 }
 
 // unsilenceLine returns the command line that ends a silence.
@@ -155,15 +160,16 @@ func unsilenceLine(s api.Silence, options ...string) string {
 	if s.Node != "" {
 		words = append(words, "-node", s.Node)
 	}
+	words = append(words, jobset.Options(s.Labels.Map())...)
 	if strings.HasPrefix(s.Match, "-") {
 		words = append(words, "--")
 	}
-	if s.Match != "" {
+	if isImplied := s.Match == "*" && !s.Labels.IsZero(); s.Match != "" && !isImplied {
 		words = append(words, s.Match)
 	}
 	return shellJoin(words...)
 }
 
 func silenceRow(s api.Silence) []string {
-	return []string{silenceSubject(s.Match, s.Node), instantText(s.Until), s.By, s.Note}
+	return []string{silenceSubject(s), instantText(s.Until), s.By, s.Note}
 }

@@ -21,7 +21,7 @@ const exitTrouble = 3
 const statusTimeout = 20 * time.Second
 
 func statusCommand(c *command) action {
-	c.describe("Show whether everything is all right", "[options]", `
+	c.describe("Show whether everything is all right", selectionUsage, `
 Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
@@ -29,14 +29,21 @@ disk, lost reports, and files or settings that are not in effect.
 Pauses, approvals, polls and drained nodes are not problems. Silenced problems,
 long runs and unstable networks are shown, but do not change the exit code.
 
+Names, patterns and -label limit the jobs that are shown and judged. The
+problems of the cluster and its nodes are always shown.
+
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
+	c.addSelection()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
-		s, err := fetchStatus(ctx, c.Env, c.client)
+		s, err := c.fetchStatus(ctx)
 		if err != nil {
+			return c.statusUnavailable(err)
+		}
+		if err := c.checkSelection(ctx, s.selected, s.RemovedRuns); err != nil {
 			return c.statusUnavailable(err)
 		}
 		if err := c.show(s.forJSON(), nil, func() { c.printStatus(s) }); err != nil {
@@ -92,6 +99,7 @@ type overall struct {
 	Node    *api.Node    `json:"node,omitempty"`
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
+	selected   []api.Job          // nil without a selection
 	pausedHere []statusItem       // the NodePauses of the connected node
 	subjects   map[string]subject // of the troubles and notes, by text
 	// absenceGroups has the api.OpenProblem.Group of each missing host. A voter shares its group with no other host.
@@ -133,7 +141,8 @@ func affectsExitCode(c *api.Condition) bool {
 // foldFrom is the number of members above which status advises onProblem.fold.
 const foldFrom = 10
 
-func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
+func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
+	e, client := c.Env, c.client
 	cluster, err := client.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -149,7 +158,6 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
 		return nil, err
 	}
-	s.addJobs(jobs, e.Now())
 	periods, err := client.PlannedPeriods(ctx)
 	if err != nil {
 		return nil, err
@@ -158,6 +166,10 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if s.RemovedRuns, err = client.RemovedRuns(ctx); err != nil {
 		return nil, err
 	}
+	if err := c.narrowStatus(ctx, s, &jobs); err != nil {
+		return nil, err
+	}
+	s.addJobs(jobs, e.Now())
 	if s.Node.NoAlerts != "" {
 		s.Notes = slices.Insert(s.Notes, 0, "alerts reach nobody: "+s.Node.NoAlerts)
 	}

@@ -162,12 +162,8 @@ func misplacedOption(option string) error {
 // unexpectedArgument returns the error for a surplus argument, which is often the name of a job.
 func (c *command) unexpectedArgument(arg string) error {
 	meant := ""
-	switch {
-	case arg == "list" || strings.HasPrefix(arg, "-"): // probably not a job
-	case c.flags.Lookup("job") != nil:
+	if mayBeJob := arg != "list" && !strings.HasPrefix(arg, "-"); mayBeJob && c.flags.Lookup("job") != nil {
 		meant = suggestion("yacron2 " + c.name + " -job " + shellJoin(arg))
-	case c.name == "status" || c.name == "job list":
-		meant = suggestion("yacron2 job show " + shellJoin(arg))
 	}
 	return usagef("unexpected argument %q%s", arg, meant)
 }

@@ -1,9 +1,12 @@
 package scheduler
 
 import (
+	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // pauseOf returns the pause that keeps a job from firing now, or nil. A pause does not end runs and does not
@@ -13,6 +16,17 @@ func (r *roles) pauseOf(name string) *history.Pause {
 		return new(p) // &p would allocate for every job, paused or not
 	}
 	return nil
+}
+
+// labelsByJob returns the argument of history.Pauses.SetLabels.
+func labelsByJob(jobs []*jobspec.Job) map[string]map[string]string {
+	byJob := make(map[string]map[string]string)
+	for _, job := range jobs {
+		if len(job.Labels) > 0 {
+			byJob[job.Name] = job.Labels
+		}
+	}
+	return byJob
 }
 
 // pauseText describes the job's active pause, or returns "".
@@ -91,6 +105,8 @@ func PauseText(p history.Pause) string {
 	switch {
 	case p.Pattern && p.Job == "*":
 		text = "all jobs are paused"
+	case p.Pattern && strings.Contains(p.Job, jobset.LabelsMark):
+		text = "all jobs that match " + jobset.TargetOf(p.Job).Text() + " are paused"
 	case p.Pattern:
 		text = "all jobs that match '" + p.Job + "' are paused"
 	case p.Everywhere:

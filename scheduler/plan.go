@@ -78,6 +78,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.ResetShared()
 	}
 	d.history.SetEntries(crontabEntries(plan.Jobs)) // under mu, so that jobs and pauses change their names together
+	d.history.Pauses.SetLabels(labelsByJob(plan.Jobs))
 	d.plan.resolveNames(plan)
 	d.load(plan)
 }

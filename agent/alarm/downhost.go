@@ -91,7 +91,7 @@ func (w *hookWatcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
 
 func (w *hookWatcher) pausedOn(job *jobspec.Job, node string) bool {
 	_, onNode := w.cfg.History.NodePauses(job.Name, w.cfg.Node())[node]
-	return onNode || w.cfg.History.PauseEverywhere(job.Name) != nil
+	return onNode || w.cfg.History.PauseEverywhere(job.Name, job.Labels) != nil
 }
 
 // checkDownJob evaluates the limits that a job can exceed without running. mu is held.

@@ -40,7 +40,7 @@ func (w *problemWorld) recoverOn(hosts ...string) {
 
 // silenceHosts silences exactly the given hosts.
 func (w *problemWorld) silenceHosts(hosts ...string) {
-	silences := health.Silences{Match: func(string, string) bool { return false }}
+	silences := health.Silences{}
 	for _, host := range hosts {
 		silences.Active = append(silences.Active, api.Silence{Node: host})
 	}

@@ -178,7 +178,11 @@ func (c checker) mismatchHint(n *node, f *field) string {
 }
 
 func (c checker) freeMap(n *node, f *field) bool {
-	ok := true
+	ok := f.maxEntries == 0 || len(n.entries) <= f.maxEntries
+	if !ok {
+		c.fail(n.entries[f.maxEntries].pos, c.name(f)+" can have at most "+strconv.Itoa(f.maxEntries)+" entries", "remove some of them")
+		n.entries = n.entries[:f.maxEntries] // The rest would be copied for each job that inherits it.
+	}
 	for _, e := range n.entries {
 		if f.elem != nil && (e.value.kind == mapping || f.elem.kind == listKind) {
 			ok = c.at(step{key: e.key}).check(e.value, f.elem) && ok

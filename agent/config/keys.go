@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -73,7 +74,7 @@ var jobKeys = object("job",
 	freeMap("forEach").of(listOf("", text(""))).blocks("for_each", "").knownAs("matrix", "withItems").limits("one variable; at most 1,000 values of letters, digits, `.`, `_`, `-`").absent("one job").doc("defines [one job for each value](jobs.md#one-definition-many-jobs), named `NAME-VALUE`. Not allowed in `defaults`"),
 	text("renamedFrom").knownAs("oldName", "formerName", "previousName").limits("a name that no job has").absent("none").doc("the job's [former name](jobs.md#renamed-jobs). The job keeps its history, pending work, pauses and alerts. Not allowed in `defaults`"),
 	text("description").limits("at most 2,000 characters").absent("none").informational().doc("[free-form description](jobs.md), such as the owner and the runbook"),
-	freeMap("labels").limits("at most 16; keys match `[a-z][a-z0-9_]*`; at most 63 characters in a key or value").absent("none").doc("[labels](jobs.md#labels) by which commands and alerts select jobs. They merge by key, and an empty value removes an inherited label"),
+	freeMap("labels").atMost(jobset.MaxLabels).limits("at most 16; keys match `[a-z][a-z0-9_]*`; at most 63 characters in a key or value").absent("none").doc("[labels](jobs.md#labels) by which commands and alerts select jobs. They merge by key, and an empty value removes an inherited label"),
 	either("command", text(""), listOf("", text(""))).need().unless("approval").knownAs("cmd", "script", "run", "exec").doc("a string is run by the shell; a list is executed directly"),
 	either("schedule", text(""), object("",
 		text("second").limits("one field").absent("`0`").doc("seconds, 0 to 59"),

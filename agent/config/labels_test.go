@@ -42,6 +42,7 @@ func TestLimitsOfLabels(t *testing.T) {
 		"a: " + strings.Repeat("é", 64): "at most 63 characters",
 		"a: x, b: x":                    "at most 16 labels",
 		`a: "x\ny"`:                     "not printable",
+		inherited + "a: x, b: x":        "at most 16 entries",
 		"a: [x]":                        "must be a string",
 	} {
 		text := "defaults: {labels: {" + inherited + "}}\njobs: [{name: a, command: x, schedule: '@daily', labels: {" + labels + "}}]"

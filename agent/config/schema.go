@@ -76,7 +76,8 @@ type field struct {
 	explicit bool    // writing the fallback has another effect than leaving the key out
 	target   string  // the struct field that holds the value, if it has another name
 
-	bounds bounds
+	bounds     bounds
+	maxEntries int // of freeMapKind; 0 means no limit
 
 	page Doc
 }
@@ -174,6 +175,7 @@ func (f *field) to(target string) *field        { f.target = target; return f }
 
 func (f *field) between(low, high float64) *field { f.bounds.low, f.bounds.high = low, high; return f }
 func (f *field) from(low float64) *field          { return f.between(low, math.Inf(1)) }
+func (f *field) atMost(entries int) *field        { f.maxEntries = entries; return f }
 func (f *field) positive() *field                 { return f.from(math.SmallestNonzeroFloat64) }
 func (f *field) rangeAs(text string) *field       { f.bounds.text = text; return f }
 

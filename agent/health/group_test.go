@@ -39,7 +39,7 @@ func TestLastConditionHasTheRemainingErrors(t *testing.T) {
 }
 
 func TestSilenceCoversOnlyTheConditionOfItsHost(t *testing.T) {
-	silences := Silences{Active: []api.Silence{{Node: "h1"}}, Match: func(string, string) bool { return false }}
+	silences := Silences{Active: []api.Silence{{Node: "h1"}}}
 	conditions := silences.HealthOf(failuresWith("disk full", "bad password")).Conditions
 	assert.Equal(t, []bool{false, true}, lists.Map(conditions, func(c api.Condition) bool { return c.Silenced }))
 }

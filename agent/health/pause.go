@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 )
@@ -56,8 +57,10 @@ func (s subject) pauseEffect() string {
 // PauseText says where and until when a job is paused, by whom, and why.
 func PauseText(p *api.Pause) string {
 	var text string
-	if p.Match != "" {
-		text = "with all jobs matching " + p.Match + ", "
+	if p.Match == "*" && !p.Labels.IsZero() {
+		text = "with all jobs that have " + strings.Join(jobset.Pairs(p.Labels.Map()), ", ") + ", "
+	} else if p.Match != "" {
+		text = "with all jobs matching " + jobset.Target{Pattern: p.Match, Labels: p.Labels.Map()}.Text() + ", "
 	}
 	if p.Everywhere {
 		text += "on all nodes "
@@ -88,8 +91,12 @@ func ResumeJob(job *api.Job, p *api.Pause) string {
 
 // Resume returns the command that ends a pause of a job.
 func Resume(job string, p *api.Pause) string {
-	if p.Match != "" {
-		return "yacron2 resume -match " + shell.Join(p.Match)
+	labels := jobset.Options(p.Labels.Map())
+	switch {
+	case p.Match == "*" && len(labels) > 0:
+		return "yacron2 resume " + shell.Join(labels...)
+	case p.Match != "":
+		return "yacron2 resume -match " + shell.Join(append([]string{p.Match}, labels...)...)
 	}
 	return commandLine("resume", job)
 }

@@ -5,14 +5,15 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 )
 
 // Silences marks the problems that users have declared as expected. This is the last step after all problems have
 // been found, so a silence never changes which problems exist.
 type Silences struct {
 	Active []api.Silence
-	// Match reports whether a pattern matches the name of a job.
-	Match func(pattern, job string) bool
+	// LabelsOf returns the labels of a job. host is "" for a job that the nodes share.
+	LabelsOf func(job, host string) map[string]string
 }
 
 // CoverHost reports whether the problems of a host itself are silenced. Problems of the whole cluster, such as a lost
@@ -29,8 +30,15 @@ func (s Silences) coverJob(job, node string, perHost bool) bool {
 	}
 	return slices.ContainsFunc(s.Active, func(silence api.Silence) bool {
 		appliesToNode := silence.Node == "" || silence.Node == node
-		return appliesToNode && s.Match(silence.Match, job)
+		return appliesToNode && jobset.Match(silence.Match, job) && s.hasLabels(job, node, perHost, silence.Labels)
 	})
+}
+
+func (s Silences) hasLabels(job, node string, perHost bool, wanted api.Labels) bool {
+	if !perHost {
+		node = ""
+	}
+	return wanted.IsZero() || jobset.HasLabels(s.LabelsOf(job, node), wanted.Map())
 }
 
 // cover reports whether a problem is silenced on all hosts that it stands for.

@@ -30,7 +30,7 @@ func TestSilencesOfAJob(t *testing.T) {
 			for _, node := range tt.failsOn {
 				verdict.conditions = append(verdict.conditions, condition{Condition: api.Condition{Kind: api.ConditionFailing, Node: node}})
 			}
-			silences := Silences{Active: tt.silences, Match: func(pattern, job string) bool { return pattern == job }}
+			silences := Silences{Active: tt.silences}
 			var list List
 			list.AddJob(verdict.Checks())
 			problems := list.Problems

@@ -403,7 +403,7 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 	var jobs, list health.List
 	jobs.AddJob(verdict.Checks())
 	list.SetJobs(&jobs)
-	health.Silences{Active: s.silences, Match: history.Match}.Mark(list.Problems)
+	health.Silences{Active: s.silences}.Mark(list.Problems)
 
 	var lines []string
 	before := s.open

@@ -119,7 +119,7 @@ func Actor(ctx context.Context) api.Action {
 // listActions serves a page of the actions on all nodes.
 func (h *archiveRoutes) listActions(w response, r *http.Request) error {
 	p := paramsOf(r)
-	base := p.records(tokenOf(r))
+	base := p.records(tokenOf(r), h.catalog)
 	q := api.ActionQuery{
 		Job: base.Job, Node: base.Node, From: base.From, To: base.To, Action: p.Get("action"), Who: p.Get("who"), Cursor: p.Get("cursor"),
 		Limit: p.count("limit", defaultPage, maxPage),

@@ -25,7 +25,7 @@ const (
 // audit compares the firings that were due with the records. A client that accepts an event stream also gets the progress.
 func (h *archiveRoutes) audit(w response, r *http.Request) error {
 	p := paramsOf(r)
-	q := p.records(tokenOf(r))
+	q := p.records(tokenOf(r), h.catalog)
 	to := cmp.Or(q.To, time.Now())
 	if p.require(!to.Before(q.From), "from must not be in the future"); p.err != nil {
 		return p.err

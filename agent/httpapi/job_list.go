@@ -5,41 +5,36 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// jobs serves the jobs that the token may see, narrowed by the parameters name, match and host.
+// jobs serves the jobs that the token may see, narrowed by the parameters name, match, label and host.
 func (h *jobRoutes) jobs(w response, r *http.Request) error {
-	selects, err := jobSelection(r)
-	if err != nil {
-		return err
+	p := paramsOf(r)
+	selection := p.selection("match")
+	if p.err != nil {
+		return p.err
 	}
-	return h.answers.json(w, r, func() any { return h.describeSelected(r, selects) })
-}
-
-// jobSelection returns a test for the jobs that a request asks for. The host of a shared job is "".
-func jobSelection(r *http.Request) (selects func(host, name string) bool, err error) {
-	p, t := paramsOf(r), tokenOf(r)
-	onlyName, onlyHost, pattern := p.Get("name"), p.Get("host"), "*"
-	if p.Get("match") != "" {
-		pattern = p.pattern()
-	}
-	return func(host, name string) bool {
-		onHost := onlyHost == "" || host == "" || host == onlyHost
-		named := onlyName == "" || name == onlyName
-		return onHost && named && history.Match(pattern, name) && t.sees(name)
-	}, p.err
+	return h.answers.json(w, r, func() any { return h.describeSelected(r, selection) })
 }
 
 // describeSelected returns the entries of the selected jobs. This node's jobs come first.
-func (h *jobRoutes) describeSelected(r *http.Request, selects func(host, name string) bool) []api.Job {
+func (h *jobRoutes) describeSelected(r *http.Request, selection jobset.Selection) []api.Job {
+	onlyName, onlyHost, t := r.URL.Query().Get("name"), r.URL.Query().Get("host"), tokenOf(r)
+	byName := jobset.Selection{Patterns: selection.Patterns}
+	selects := func(host, name string) bool { // The host of a shared job is "".
+		onHost := onlyHost == "" || host == "" || host == onlyHost
+		named := onlyName == "" || name == onlyName
+		return onHost && named && byName.Matches(name, nil) && t.sees(name)
+	}
 	scope := h.catalog.Runs(false)
 	jobs := slices.DeleteFunc(h.catalog.OfThisNode(), func(j scheduler.JobStatus) bool { return !selects(scope.HostOf(j), j.Job.Name) })
 	if clusterScope(r) {
 		jobs = append(jobs, h.catalog.SomeOfOtherHosts(selects)...)
 	}
+	jobs = slices.DeleteFunc(jobs, func(j scheduler.JobStatus) bool { return !jobset.HasLabels(j.Job.Labels, selection.Labels) })
 	return lists.Map(jobs, h.describer(r))
 }
 

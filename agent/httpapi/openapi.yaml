@@ -453,7 +453,8 @@ paths:
         A client that accepts text/event-stream gets server-sent events instead: progress with an AuditProgress
         twice a second, and finally end with an AuditEnd.
       parameters:
-        - {name: job, in: query, description: "A job name, or a pattern with *.", schema: {type: string}}
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
         - {name: from, in: query, description: "The earliest firing: 2h (ago), a date or RFC 3339.", schema: {type: string, default: 30d}}
         - {name: to, in: query, description: "The end, exclusive, in the same forms.", schema: {type: string, default: now}}
       responses:
@@ -567,7 +568,8 @@ paths:
       summary: The jobs, in the order of the configuration.
       parameters:
         - {name: name, in: query, description: Only the jobs with exactly this name., schema: {type: string}}
-        - {name: match, in: query, description: "Only the jobs that match this pattern, in which * stands for any text.", schema: {type: string, maxLength: 256}}
+        - {name: match, in: query, description: "Only the jobs that match this pattern, in which * stands for any text. Can be repeated.", schema: {type: array, maxItems: 1000, items: {type: string, maxLength: 256}}}
+        - {$ref: "#/components/parameters/Label"}
         - {name: host, in: query, description: Omits the Local jobs and crontab entries of all other hosts., schema: {type: string}}
         - {$ref: "#/components/parameters/Scope"}
       responses:
@@ -669,6 +671,7 @@ paths:
       summary: The finished runs and missed firings of all jobs and nodes, newest first.
       parameters:
         - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
         - {$ref: "#/components/parameters/RunsName"}
         - {$ref: "#/components/parameters/RunsNode"}
         - {$ref: "#/components/parameters/RunsStatus"}
@@ -692,6 +695,7 @@ paths:
       summary: Results and durations of each job or node, the longest median first.
       parameters:
         - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
         - {$ref: "#/components/parameters/RunsName"}
         - {$ref: "#/components/parameters/RunsNode"}
         - {$ref: "#/components/parameters/RunsStatus"}
@@ -713,6 +717,7 @@ paths:
       summary: When each job ran in a period, by default the last 24 hours.
       parameters:
         - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
         - {$ref: "#/components/parameters/RunsName"}
         - {$ref: "#/components/parameters/RunsNode"}
         - {$ref: "#/components/parameters/RunsStatus"}
@@ -734,6 +739,7 @@ paths:
       summary: Results and durations for equal parts of a period, by default the last 24 hours.
       parameters:
         - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
         - {$ref: "#/components/parameters/RunsName"}
         - {$ref: "#/components/parameters/RunsNode"}
         - {$ref: "#/components/parameters/RunsStatus"}
@@ -1374,11 +1380,14 @@ paths:
       summary: Pause all matching jobs on all nodes.
       description: >
         It also applies to jobs added later. Skipped firings do not run later. A job that is resumed individually is exempt.
+        The pattern and the labels together identify the pause. The answer is 404 for an unknown name or label, and has a
+        warning if no job matches yet. A token that is limited to some jobs needs a pattern within those jobs, also with labels.
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: "#/components/schemas/PauseRequest"}}}
       parameters:
-        - {name: match, in: query, required: true, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {name: match, in: query, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs. Required without label.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {$ref: "#/components/parameters/Label"}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/ClusterPause"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1386,7 +1395,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409":
-          description: There are too many pauses on all nodes, or too many for a limited token.
+          description: There are too many pauses on all nodes, or too many for a limited token, or a member is too old for labels.
           content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -1395,11 +1404,12 @@ paths:
     post:
       operationId: resumeJobs
       tags: [jobs]
-      summary: End the pause that POST /pause has begun with the same pattern.
+      summary: End the pause that POST /pause has begun with the same pattern and labels.
       description: >
         Jobs that are also paused individually stay paused.
       parameters:
-        - {name: match, in: query, required: true, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {name: match, in: query, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs. Required without label.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {$ref: "#/components/parameters/Label"}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/ClusterPause"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1428,7 +1438,7 @@ paths:
       tags: [jobs]
       summary: Silence the problems of some jobs or of a host, on all nodes.
       description: >
-        Replaces a silence with the same match and node. The answer is 404 if no job matches, or if the node is unknown.
+        Replaces a silence with the same match, labels and node. The answer is 404 for an unknown name, label or node.
         A token that is limited to some jobs needs a pattern within those jobs.
       requestBody:
         required: true
@@ -1451,7 +1461,7 @@ paths:
       tags: [jobs]
       summary: End a silence early.
       description: >
-        The answer is 404 unless a silence has exactly this match and node.
+        The answer is 404 unless a silence has exactly this match, labels and node.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/UnsilenceRequest"}}}
@@ -1479,8 +1489,8 @@ paths:
       tags: [jobs]
       summary: Plan a pause or a silence that begins later, on all nodes.
       description: >
-        Needs until. Replaces a period with the same kind, job, match, node and from. The answer is 404 if no job matches, or if
-        the node is unknown. Once the period has begun, the routes that resume on all nodes or unsilence also end it.
+        Needs until. Replaces a period with the same kind, job, match, labels, node and from. The answer is 404 for an unknown
+        name, label or node. Once the period has begun, the routes that resume on all nodes or unsilence also end it.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/PlannedPeriod"}}}
@@ -1502,7 +1512,7 @@ paths:
       tags: [jobs]
       summary: Withdraw a planned period, or end it if it has begun.
       description: >
-        The answer is 404 unless a period has exactly this kind, job, match, node and from. The other fields are ignored.
+        The answer is 404 unless a period has exactly this kind, job, match, labels, node and from. The other fields are ignored.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/PlannedPeriod"}}}
@@ -1869,7 +1879,8 @@ components:
         "cluster": all nodes of the cluster, and not this one alone. The answer then has the
         header Yacron2-Scope.
       schema: {type: string, enum: [cluster]}
-    RunsJob: {name: job, in: query, description: "A job name pattern, in which * stands for any text.", schema: {type: string}}
+    RunsJob: {name: job, in: query, description: "A job name pattern, in which * stands for any text. Can be repeated.", schema: {type: array, maxItems: 1000, items: {type: string}}}
+    Label: {name: label, in: query, description: "KEY=VALUE: only the jobs that have this label. Can be repeated, and each label narrows the set.", schema: {type: array, items: {type: string}}}
     RunsName: {name: name, in: query, description: "Exactly one job, instead of a pattern.", schema: {type: string}}
     RunsNode: {name: node, in: query, description: "The node of a run, or the one that recorded a missed firing.", schema: {type: string}}
     RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost, not-yet and missed.", schema: {type: string}}
@@ -2037,6 +2048,7 @@ components:
         node: {type: string, description: Through which it was done.}
         job: {type: string}
         match: {type: string, description: The job name pattern of a pause.}
+        labels: {$ref: "#/components/schemas/Labels", description: Narrows match to the jobs that have these labels.}
         target: {type: string, description: The node that was acted on.}
         who: {type: string, description: "The name of the token or of the proxy's user, or else the account on a unix socket."}
         auth: {type: string, enum: [token, proxy, socket]}
@@ -2201,6 +2213,7 @@ components:
         warning: {type: string, description: The pause is in effect but was not stored. Only in the answer to a new pause.}
         everywhere: {type: boolean, description: It applies to all nodes of the cluster.}
         match: {type: string, description: It applies to all jobs whose names match this pattern.}
+        labels: {$ref: "#/components/schemas/Labels", description: Narrows match to the jobs that have these labels.}
         node: {type: string, description: The node that has the pause. Only in paused_on.}
     JobHealth:
       type: object
@@ -2306,12 +2319,18 @@ components:
         tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}
         drained: {type: boolean, description: The firing was missed while its node was drained.}
         silenced: {type: boolean, description: A silence covers the problem.}
+    Labels:
+      type: object
+      description: "Labels by key. Keys match [a-z][a-z0-9_]*."
+      maxProperties: 16
+      additionalProperties: {type: string, minLength: 1, maxLength: 63}
     Silence:
       type: object
       required: [since, until]
       additionalProperties: false
       properties:
         match: {type: string, description: A job name pattern. Each * stands for any text.}
+        labels: {$ref: "#/components/schemas/Labels", description: Narrows match to the jobs that have these labels.}
         node: {type: string, description: "Limits match to one host. Without match, the silence covers the host's own problems and jobs."}
         since: {$ref: "#/components/schemas/Instant"}
         until: {$ref: "#/components/schemas/Instant"}
@@ -2326,6 +2345,7 @@ components:
         kind: {type: string, enum: [pause, silence]}
         job: {type: string}
         match: {type: string, description: A job name pattern. Each * stands for any text.}
+        labels: {$ref: "#/components/schemas/Labels", description: "As in Silence. With labels, the default of match is *."}
         node: {type: string, description: As in Silence.}
         from: {$ref: "#/components/schemas/Instant", description: "At most 90 days ahead, in whole seconds."}
         until: {$ref: "#/components/schemas/Instant", description: "At most 30 days later for a pause, and 90 for a silence. Always present in answers."}
@@ -2341,10 +2361,11 @@ components:
         warning: {type: string, description: Why the change may be lost or ignored.}
     SilenceRequest:
       type: object
-      description: Needs match, node or both, as in Silence.
+      description: "Needs at least one of match, labels and node, as in Silence."
       additionalProperties: false
       properties:
         match: {type: string, maxLength: 256}
+        labels: {$ref: "#/components/schemas/Labels", description: "As in Silence. With labels, the default of match is *."}
         node: {type: string, maxLength: 256}
         seconds: {type: number, minimum: 1, maximum: 7776000, description: The length; one hour by default.}
         note: {type: string, maxLength: 500}
@@ -2354,6 +2375,7 @@ components:
       additionalProperties: false
       properties:
         match: {type: string, maxLength: 256}
+        labels: {$ref: "#/components/schemas/Labels", description: "As in Silence. With labels, the default of match is *."}
         node: {type: string, maxLength: 256}
     SilenceResult:
       type: object
@@ -2713,6 +2735,7 @@ components:
         schedule: {type: string}
         command: {type: string}
         description: {type: string, description: The configured text for people. Absent if there is none.}
+        labels: {$ref: "#/components/schemas/Labels", description: Absent if there are none.}
         captureStdout: {type: boolean}
         keepStdout: {type: boolean, description: "`history.keepStdout` stores the standard output, although `captureStdout` is false."}
         captureStderr: {type: boolean}
@@ -2869,6 +2892,7 @@ components:
         name: {type: string}
         node: {type: string}
         host: {type: string, description: As in Job.}
+        labels: {$ref: "#/components/schemas/Labels", description: As in Job.}
         delay: {type: number, description: As in Job.}
         delay_node: {type: string, description: As in Job.}
         on_node: {type: string, description: "Set if the job runs on every node, and the answer covers only the node that the request has named."}

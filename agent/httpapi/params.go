@@ -103,15 +103,20 @@ func (p *params) pattern() string {
 	return pattern
 }
 
-// records reads job, name, node, from and to, and leaves out the jobs that a token cannot see.
-func (p *params) records(t *token) archive.Query {
+// records reads job, name, label, node, from and to, and leaves out the jobs that a token cannot see.
+func (p *params) records(t *token, c catalog) archive.Query {
 	name, now := p.Get("name"), time.Now().UTC()
-	q := archive.Query{Job: p.Get("job") + name, Node: p.Get("node")}
-	p.require(name == "" || name == q.Job, "the parameters job and name are mutually exclusive")
-	p.require(utf8.RuneCountInString(q.Job) <= maxPattern, "the job name or pattern is too long: 256 characters at most")
+	p.require(utf8.RuneCountInString(p.Get("job")+name) <= maxPattern, "the job name or pattern is too long: 256 characters at most")
+	selection := p.selection("job")
+	q := archive.Query{Job: name, Node: p.Get("node")}
+	if len(selection.Patterns) > 0 {
+		p.require(name == "", "the parameters job and name are mutually exclusive")
+		q.Job, q.MoreJobs = selection.Patterns[0], selection.Patterns[1:]
+	}
 	if name != "" || t.jobs != "" {
 		q.Allow = func(job string) bool { return (name == "" || job == name) && t.sees(job) }
 	}
+	c.narrowByLabels(&q, selection.Labels)
 	q.From = p.past("from", time.Time{}, now)
 	q.To = p.past("to", q.From, now)
 	p.require(q.To.IsZero() || !q.To.Before(q.From), "from must not be after to")
@@ -119,8 +124,8 @@ func (p *params) records(t *token) archive.Query {
 }
 
 // runs is records with the parameters status and trigger.
-func (p *params) runs(t *token) archive.Query {
-	q := p.records(t)
+func (p *params) runs(t *token, c catalog) archive.Query {
+	q := p.records(t, c)
 	q.Status = p.list("status", "success", "failure", "cancelled", "lost", "not-yet", history.StatusMissed)
 	q.Trigger = p.list("trigger", "schedule", "late", "retry", "reboot", "manual", "after")
 	return q

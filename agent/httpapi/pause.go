@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -44,7 +45,7 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	case err != nil:
 		return err
 	case clusterScope(r):
-		return h.replicatePause(w, r, p, false)
+		return h.replicatePause(w, r, p, false, "")
 	case h.local.otherNode(r) != "":
 		err = h.forward(r, p, false)
 	default:
@@ -115,44 +116,49 @@ func newPause(r *http.Request, job string) (history.Pause, error) {
 	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: tokenOf(r).author(request.By)}, nil
 }
 
-// pauseMatching pauses all jobs whose names match a pattern, on all nodes.
+// pauseMatching pauses all jobs that match a pattern and have some labels, on all nodes.
 func (h *pauseRoutes) pauseMatching(w response, r *http.Request) error {
 	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
 	}
-	if !h.catalog.anyName(func(name string) bool { return history.Match(pattern, name) }) {
-		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
+	warning, err := h.catalog.checkTarget(tokenOf(r), pattern, "")
+	if err != nil {
+		return err
 	}
 	p, err := newPause(r, pattern)
 	if err != nil {
 		return err
 	}
 	p.Pattern = true
-	return h.replicatePause(w, r, p, false)
+	return h.replicatePause(w, r, p, false, warning)
 }
 
-// resumeMatching undoes pauseMatching for the same pattern.
+// resumeMatching undoes pauseMatching for the same pattern and labels.
 func (h *pauseRoutes) resumeMatching(w response, r *http.Request) error {
 	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
 	}
-	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}, true)
+	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}, true, "")
 }
 
-// pausePattern returns the pattern of a pause, which must not reach beyond the jobs of the token.
+// pausePattern returns the targetText of the parameters match and label.
 func pausePattern(r *http.Request) (string, error) {
 	p := paramsOf(r)
-	pattern := p.pattern()
-	if p.err == nil && !tokenOf(r).sees(pattern) {
-		return "", errLimited
+	if !p.Has("label") || p.Has("match") {
+		p.pattern()
 	}
-	return pattern, p.err
+	selection := p.selection("match")
+	p.require(len(selection.Patterns) <= 1, "each pattern is a pause of its own, and needs its own request")
+	if p.err != nil {
+		return "", p.err
+	}
+	return targetText(tokenOf(r), p.Get("match"), selection.Labels)
 }
 
-// replicatePause pauses jobs on all nodes, or resumes them there if over is true.
-func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Pause, over bool) error {
+// replicatePause pauses jobs on all nodes, or resumes them there if over is true. warning is added to the answer.
+func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Pause, over bool, warning string) error {
 	known := h.catalog.anyName(func(name string) bool { return name == p.Job })
 	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
@@ -177,13 +183,14 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		answer.Pause = inspect.APIPause(&p)
 		answer.Pause.Warning = answer.Warning
 	}
+	answer.Warning = joinWarnings(warning, answer.Warning)
 	return w.json(answer)
 }
 
 // changeAllNodes replicates a pause or its end, even if the client disconnects. The end also applies to the planned pauses of
 // the same job or pattern that have begun.
 func (h *pauseRoutes) changeAllNodes(r *http.Request, p history.Pause, over bool) (unreached []string, err error) {
-	unreached, err = h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
+	unreached, err = h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).targetFilter())
 	if over && history.InEffect(err) {
 		h.planned.endBegun(r, history.PlannedPeriod{Kind: history.PlannedPause, Match: p.Job, Pattern: p.Pattern})
 	}
@@ -206,7 +213,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	name := jobName(r)
 	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}
 	if clusterScope(r) {
-		return h.replicatePause(w, r, end, true)
+		return h.replicatePause(w, r, end, true, "")
 	}
 	if h.local.otherNode(r) != "" {
 		err := h.forward(r, end, true)
@@ -235,7 +242,8 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 func pauseAction(p history.Pause, over bool, node string) api.Action {
 	a := api.Action{At: api.At(p.Since), Action: "resume", Job: p.Job, Target: node, Claimed: p.By}
 	if p.Pattern {
-		a.Job, a.Match = "", p.Job
+		target := jobset.TargetOf(p.Job)
+		a.Job, a.Match, a.Labels = "", target.Pattern, api.LabelsOf(target.Labels)
 	}
 	if node == "" {
 		a.Detail = "on all nodes"

@@ -9,13 +9,14 @@ import (
 
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // furthestStart is how far ahead a period can be planned.
 const furthestStart = 90 * 24 * time.Hour
 
-const plannedKeys = "kind, job, match, node, from, until, note and by"
+const plannedKeys = "kind, job, match, labels, node, from, until, note and by"
 
 // plannedRoutes list, plan and withdraw the pauses and silences that begin at a later time.
 type plannedRoutes struct {
@@ -33,8 +34,8 @@ func (h *plannedRoutes) list(w response, r *http.Request) error {
 	t := tokenOf(r)
 	shown := []api.PlannedPeriod{}
 	for _, p := range h.history.Planned().Open() {
-		if !t.sees(p.Match) {
-			if namesOneJob(p) || !h.catalog.mayAffect(t, p.Match) {
+		if target := targetOfPeriod(p); !t.sees(target.Pattern) {
+			if namesOneJob(p) || !h.catalog.mayAffect(t, target) {
 				continue
 			}
 			p.Note = "" // It may be about other jobs.
@@ -50,7 +51,11 @@ func (h *plannedRoutes) plan(w response, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(checkTimes(p, h.now()), checkNoteAndAuthor(p.Note, p.By), h.checkSubjectExists(p)); err != nil {
+	if err := cmp.Or(checkTimes(p, h.now()), checkNoteAndAuthor(p.Note, p.By)); err != nil {
+		return err
+	}
+	warning, err := h.checkSubjectExists(tokenOf(r), p)
+	if err != nil {
 		return err
 	}
 	if err := h.local.checkCanChangeAllNodes(); err != nil {
@@ -66,6 +71,7 @@ func (h *plannedRoutes) plan(w response, r *http.Request) error {
 	if result.Warning == "" && !h.durable && h.local.Config().Cluster == nil {
 		result.Warning = "the planned " + string(p.Kind) + " is lost if the agent stops, because the agent has no dataDir"
 	}
+	result.Warning = joinWarnings(warning, result.Warning)
 	return w.json(result)
 }
 
@@ -106,13 +112,16 @@ func (h *plannedRoutes) end(r *http.Request, p history.PlannedPeriod) api.Planne
 
 // replicate applies a decision on all nodes, even if the client disconnects.
 func (h *plannedRoutes) replicate(r *http.Request, p history.PlannedPeriod) (api.PlannedResult, error) {
-	return h.peers.Plan(context.WithoutCancel(r.Context()), p, tokenOf(r).filter())
+	return h.peers.Plan(context.WithoutCancel(r.Context()), p, tokenOf(r).targetFilter())
 }
 
 // requestedPeriod reads the body of a request and checks its subject, which must not reach beyond the jobs of the token.
 func requestedPeriod(r *http.Request) (history.PlannedPeriod, error) {
 	q, err := readBody[api.PlannedPeriod](r.Body, plannedKeys)
 	isPause := q.Kind == api.PlannedPause
+	if !q.Labels.IsZero() {
+		q.Match = cmp.Or(q.Match, "*")
+	}
 	p := history.PlannedPeriod{
 		Kind: history.PeriodKind(q.Kind), Match: cmp.Or(q.Job, q.Match), Pattern: isPause && q.Match != "", Node: q.Node,
 		From: q.From.UTC().Truncate(time.Second), Until: q.Until.UTC().Truncate(time.Second), Note: q.Note, By: q.By,
@@ -132,7 +141,8 @@ func requestedPeriod(r *http.Request) (history.PlannedPeriod, error) {
 	case q.From.IsZero():
 		return p, badRequest("the body needs from")
 	}
-	return p, checkPatternAndNode(tokenOf(r), p.Match, p.Node)
+	p.Match, err = checkSubject(tokenOf(r), p.Match, q.Labels, p.Node)
+	return p, err
 }
 
 func checkTimes(p history.PlannedPeriod, now time.Time) error {
@@ -153,22 +163,30 @@ func checkTimes(p history.PlannedPeriod, now time.Time) error {
 	return nil
 }
 
-func (h *plannedRoutes) checkSubjectExists(p history.PlannedPeriod) error {
+func (h *plannedRoutes) checkSubjectExists(t *token, p history.PlannedPeriod) (warning string, err error) {
 	if !namesOneJob(p) {
-		return h.catalog.checkPatternAndNodeExist(p.Match, p.Node)
+		return h.catalog.checkTarget(t, p.Match, p.Node)
 	}
 	if !h.catalog.anyName(func(job string) bool { return job == p.Match }) {
-		return bareError(http.StatusNotFound, "there is no job "+quoteName(p.Match))
+		return "", bareError(http.StatusNotFound, "there is no job "+quoteName(p.Match))
 	}
-	return nil
+	return "", nil
+}
+
+func targetOfPeriod(p history.PlannedPeriod) jobset.Target {
+	if namesOneJob(p) {
+		return jobset.Target{Pattern: p.Match}
+	}
+	return jobset.TargetOf(p.Match)
 }
 
 // namesOneJob reports whether the Match of a period is a name instead of a pattern.
 func namesOneJob(p history.PlannedPeriod) bool { return p.Kind == history.PlannedPause && !p.Pattern }
 
 func apiPeriod(p history.PlannedPeriod, now time.Time) api.PlannedPeriod {
+	target := targetOfPeriod(p)
 	out := api.PlannedPeriod{
-		Kind: string(p.Kind), Match: p.Match, Node: p.Node,
+		Kind: string(p.Kind), Match: target.Pattern, Labels: api.LabelsOf(target.Labels), Node: p.Node,
 		From: api.At(p.From), Until: api.At(p.Until), Note: p.Note, By: p.By, Begun: p.IsInEffect(now),
 	}
 	if namesOneJob(p) {
@@ -204,5 +222,6 @@ func actionOnPeriod(p history.PlannedPeriod, verb string) api.Action {
 	if namesOneJob(p) {
 		return api.Action{Action: verb, Job: p.Match}
 	}
-	return api.Action{Action: verb, Match: p.Match, Target: p.Node}
+	target := targetOfPeriod(p)
+	return api.Action{Action: verb, Match: target.Pattern, Labels: api.LabelsOf(target.Labels), Target: p.Node}
 }

@@ -41,7 +41,7 @@ type archiveRoutes struct {
 // allRuns serves a page of the runs and missed firings of all jobs and nodes.
 func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	p := paramsOf(r)
-	q, limit := p.runs(tokenOf(r)), p.count("limit", defaultPage, maxPage)
+	q, limit := p.runs(tokenOf(r), h.catalog), p.count("limit", defaultPage, maxPage)
 	q.FoldPolls = p.bool("fold_polls", false)
 	if p.err != nil {
 		return p.err
@@ -98,7 +98,7 @@ func apiRecord(r history.Record) api.RunRecord {
 // runSummary serves the number of results and the durations for equal parts of a period.
 func (h *archiveRoutes) runSummary(w response, r *http.Request) error {
 	p := paramsOf(r)
-	q, n := p.runs(tokenOf(r)), p.count("buckets", defaultPage, maxPage)
+	q, n := p.runs(tokenOf(r), h.catalog), p.count("buckets", defaultPage, maxPage)
 	if p.err != nil {
 		return p.err
 	}

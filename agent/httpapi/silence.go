@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -36,7 +37,7 @@ func (h *silenceRoutes) list(w response, r *http.Request) error {
 	shown := []api.Silence{}
 	for _, s := range h.catalog.Silences().Active {
 		if !t.sees(s.Match) {
-			if !h.catalog.mayAffect(t, s.Match) {
+			if !h.catalog.mayAffect(t, jobset.Target{Pattern: s.Match, Labels: s.Labels.Map()}) {
 				continue
 			}
 			s.Note = "" // It may be about other jobs.
@@ -46,29 +47,13 @@ func (h *silenceRoutes) list(w response, r *http.Request) error {
 	return w.json(shown)
 }
 
-// mayAffect reports whether a pattern covers a job of a token. An empty pattern stands for the jobs of a host.
-func (c catalog) mayAffect(t *token, pattern string) bool {
-	return pattern == "" || c.anyName(func(job string) bool { return t.sees(job) && history.Match(pattern, job) })
-}
-
-// checkPatternAndNodeExist returns an error if a pattern matches no job, or if a node is unknown. Both may be "".
-func (c catalog) checkPatternAndNodeExist(pattern, node string) error {
-	if pattern != "" && !c.anyName(func(job string) bool { return history.Match(pattern, job) }) {
-		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
-	}
-	if node != "" && !c.KnowsHost(node) {
-		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known; this node is "+quoteName(c.local.Name()))
-	}
-	return nil
-}
-
 // silence creates or replaces a silence.
 func (h *silenceRoutes) silence(w response, r *http.Request) error {
-	request, err := readBody[api.SilenceRequest](r.Body, "match, node, seconds, note and by")
+	request, err := readBody[api.SilenceRequest](r.Body, "match, labels, node, seconds, note and by")
 	if err != nil {
 		return err
 	}
-	s, err := h.newDecision(r, request.Match, request.Node)
+	s, err := h.newDecision(r, request.Match, request.Labels, request.Node)
 	if err != nil {
 		return err
 	}
@@ -79,13 +64,14 @@ func (h *silenceRoutes) silence(w response, r *http.Request) error {
 	if err := checkNoteAndAuthor(request.Note, request.By); err != nil {
 		return err
 	}
-	if err := h.catalog.checkPatternAndNodeExist(s.Match, s.Node); err != nil {
+	warning, err := h.catalog.checkTarget(tokenOf(r), s.Match, s.Node)
+	if err != nil {
 		return err
 	}
 	s.Until = s.Since.Add(length)
 	s.Note = request.Note
 	s.By = tokenOf(r).author(request.By)
-	return h.replicate(w, r, s)
+	return h.replicate(w, r, s, warning)
 }
 
 func silenceLength(seconds *float64) (time.Duration, error) {
@@ -100,47 +86,49 @@ func silenceLength(seconds *float64) (time.Duration, error) {
 
 // unsilence ends a silence early.
 func (h *silenceRoutes) unsilence(w response, r *http.Request) error {
-	request, err := readBody[api.UnsilenceRequest](r.Body, "match and node")
+	request, err := readBody[api.UnsilenceRequest](r.Body, "match, labels and node")
 	if err != nil {
 		return err
 	}
-	end, err := h.newDecision(r, request.Match, request.Node)
+	end, err := h.newDecision(r, request.Match, request.Labels, request.Node)
 	if err != nil {
 		return err
 	}
-	isNamed := func(s api.Silence) bool { return s.Match == end.Match && s.Node == end.Node }
+	named := inspect.APISilence(end)
+	isNamed := func(s api.Silence) bool {
+		return s.Match == named.Match && s.Labels == named.Labels && s.Node == named.Node
+	}
 	if !slices.ContainsFunc(h.catalog.Silences().Active, isNamed) {
 		return bareError(http.StatusNotFound, "no silence has exactly this pattern and node")
 	}
-	return h.replicate(w, r, end)
+	return h.replicate(w, r, end, "")
 }
 
-func (h *silenceRoutes) newDecision(r *http.Request, match, node string) (history.Silence, error) {
-	decision := history.Silence{Match: match, Node: node, Since: h.now().UTC().Truncate(time.Millisecond)}
-	return decision, checkPatternAndNode(tokenOf(r), match, node)
+func (h *silenceRoutes) newDecision(r *http.Request, match string, labels api.Labels, node string) (history.Silence, error) {
+	text, err := checkSubject(tokenOf(r), match, labels, node)
+	return history.Silence{Match: text, Node: node, Since: h.now().UTC().Truncate(time.Millisecond)}, err
 }
 
-// checkPatternAndNode checks the pattern and the node of a request, which must not reach beyond the jobs of the token.
-func checkPatternAndNode(t *token, match, node string) error {
+// checkSubject checks the jobs and the node of a request, and returns the targetText of the jobs.
+func checkSubject(t *token, match string, labels api.Labels, node string) (string, error) {
+	text, err := targetText(t, match, labels.Map())
 	switch {
-	case t.jobs != "" && (match == "" || !t.sees(match)):
-		return errLimited
-	case match == "" && node == "":
-		return badRequest("the body needs match, node or both")
-	case match != "" && !election.Printable(match, maxPattern):
-		return badRequest("the job name pattern must have at most 256 printable characters")
+	case err != nil:
+		return "", err
+	case text == "" && node == "":
+		return "", badRequest("the body needs match, node or both")
 	case node != "" && !election.Printable(node, history.MaxName):
-		return badRequest("the node name must have at most 256 printable characters")
+		return "", badRequest("the node name must have at most 256 printable characters")
 	}
-	return nil
+	return text, nil
 }
 
-// replicate applies a decision on all nodes, even if the client disconnects.
-func (h *silenceRoutes) replicate(w response, r *http.Request, decision history.Silence) error {
+// replicate applies a decision on all nodes, even if the client disconnects. warning is added to the answer.
+func (h *silenceRoutes) replicate(w response, r *http.Request, decision history.Silence, warning string) error {
 	if err := h.local.checkCanChangeAllNodes(); err != nil {
 		return err
 	}
-	result, err := h.peers.Silence(context.WithoutCancel(r.Context()), decision, tokenOf(r).filter())
+	result, err := h.peers.Silence(context.WithoutCancel(r.Context()), decision, tokenOf(r).targetFilter())
 	if err != nil {
 		return conflict(err.Error() + "; end some silences, or use one pattern with a short note")
 	}
@@ -153,11 +141,13 @@ func (h *silenceRoutes) replicate(w response, r *http.Request, decision history.
 	if !h.durable && h.local.Config().Cluster == nil {
 		result.Warning = "the silence lasts only until the agent stops, because the agent has no dataDir"
 	}
+	result.Warning = joinWarnings(warning, result.Warning)
 	return w.json(result)
 }
 
 func silenceAction(s history.Silence) api.Action {
-	a := api.Action{Action: "unsilence", Match: s.Match, Target: s.Node, Claimed: s.By}
+	shown := inspect.APISilence(s)
+	a := api.Action{Action: "unsilence", Match: shown.Match, Labels: shown.Labels, Target: s.Node, Claimed: s.By}
 	if !s.Until.IsZero() {
 		a.Action = "silence"
 		a.Detail = "until " + s.Until.Format(time.RFC3339)

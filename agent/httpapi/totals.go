@@ -31,7 +31,7 @@ func (h *archiveRoutes) sharedJobs() func(job string) bool {
 // runTotals serves the number of results and the durations of each job or node.
 func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 	p := paramsOf(r)
-	q := p.runs(tokenOf(r))
+	q := p.runs(tokenOf(r), h.catalog)
 	by := cmp.Or(p.Get("by"), api.TotalsByJob)
 	p.require(by == api.TotalsByJob || by == api.TotalsByNode, "by must be job or node, not "+quoteName(by))
 	if p.err != nil {
@@ -84,7 +84,7 @@ func apiTotal(t archive.Total) api.RunTotal {
 // runTimeline serves when each job ran in a period.
 func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 	p := paramsOf(r)
-	q := withPeriod(p.runs(tokenOf(r)))
+	q := withPeriod(p.runs(tokenOf(r), h.catalog))
 	q.Shared = h.sharedJobs()
 	limit := p.count("limit", defaultPage, maxPage)
 	p.require(q.From.Before(q.To), "from must be before to")

@@ -28,7 +28,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	}
 	j := job.Job
 	runs := h.catalog.Runs(h.aboutCluster(r)).Shown(job)
-	why := api.Why{Name: j.Name, Node: h.local.Name(), Owed: inspect.APIOwed(job.Owed), Retry: inspect.APIRetry(job.Retry), Running: runs.RunningOn(j.Name)}
+	why := api.Why{Name: j.Name, Labels: j.Labels, Node: h.local.Name(), Owed: inspect.APIOwed(job.Owed), Retry: inspect.APIRetry(job.Retry), Running: runs.RunningOn(j.Name)}
 	delayed, delayNode := h.withSplayOfNode(r, job, time.Now())
 	why.Host, why.Delay, why.DelayNode = runs.HostOf(job), delayed.Delay.Seconds(), delayNode
 	why.Runs, why.Missed = runs.Recorded(j.Name)

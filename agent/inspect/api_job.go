@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -24,6 +25,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Enabled:       j.Job.Enabled,
 		Schedule:      j.Job.ScheduleText,
 		Description:   j.Job.Description,
+		Labels:        j.Job.Labels,
 		Command:       commandText(j.Job.Command.Masked()),
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,
@@ -78,7 +80,7 @@ func otherPauses(j *scheduler.JobStatus, runs Runs) (others []api.Pause) {
 	if j.Pause == nil {
 		return nil
 	}
-	for _, p := range runs.PausesEverywhere(j.Job.Name) {
+	for _, p := range runs.PausesEverywhere(j.Job.Name, j.Job.Labels) {
 		if p != *j.Pause {
 			others = append(others, *APIPause(&p))
 		}
@@ -162,7 +164,8 @@ func APIPause(p *history.Pause) *api.Pause {
 	}
 	out := &api.Pause{Since: api.At(p.Since), Until: api.At(p.Until), Note: api.NullString(p.Note), By: api.NullString(p.By), Everywhere: p.Everywhere}
 	if p.Pattern {
-		out.Match = p.Job
+		target := jobset.TargetOf(p.Job)
+		out.Match, out.Labels = target.Pattern, api.LabelsOf(target.Labels)
 	}
 	return out
 }

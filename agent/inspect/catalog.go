@@ -12,11 +12,14 @@ import (
 // OnHost returns the own job of another host.
 func (in *Inspector) OnHost(node, name string) (scheduler.JobStatus, bool) {
 	job, ok := hostjobs.Find(in.cfg.History.Host(node), name, in.clock.Now())
-	job.Pause = in.cfg.History.PauseEverywhere(name)
+	if !ok {
+		return job, false
+	}
+	job.Pause = in.cfg.History.PauseEverywhere(name, job.Job.Labels)
 	if own, paused := in.cfg.History.NodePauses(name, in.local.Name())[node]; paused && job.Pause == nil {
 		job.Pause = &own
 	}
-	return job, ok
+	return job, true
 }
 
 // OfThisNode returns the state of the configured jobs, as far as this node follows them.

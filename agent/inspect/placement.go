@@ -25,7 +25,7 @@ func (s *snapshot) addPlacement(t *health.Timeline) (follows bool) {
 		placement.Steps = func() []string { return s.stepsAfter(status) }
 	}
 	if !s.runs.alone && !status.Job.Local {
-		placement.Pause = APIPause(s.cfg.History.PauseEverywhere(entry.Name))
+		placement.Pause = APIPause(s.cfg.History.PauseEverywhere(entry.Name, status.Job.Labels))
 		entry.PausedOn = s.runs.PausedOn(entry.Name, s.view)
 	}
 	inCluster := s.view != nil && s.cutOff == "" // A removed node never hears that a run has ended.

@@ -44,8 +44,8 @@ type History interface {
 	ClusterStarted() []history.Run
 	Host(node string) history.Host
 	HostJobs() []history.HostJob
-	PauseEverywhere(job string) *history.Pause
-	PausesEverywhere(job string) []history.Pause
+	PauseEverywhere(job string, labels map[string]string) *history.Pause
+	PausesEverywhere(job string, labels map[string]string) []history.Pause
 	NodePauses(job, self string) map[string]history.Pause
 }
 

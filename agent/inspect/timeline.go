@@ -176,7 +176,7 @@ func (s *snapshot) details(t *health.Timeline) *health.Details {
 	records, nodeFilter := s.followedRecords(job)
 	runner := cmp.Or(nodeFilter, job.Decide(s.elect, s.view).Owner)
 	details := &health.Details{
-		Pauses:    append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
+		Pauses:    append(all.Pauses.PeriodsWith(job.Name, job.Labels), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
 		Skips:     outcome.ReadSkips(nodeFilter, records.Annotations(scheduler.SkipKind, job.Name)),
 		Misses:    records.ClusterMissed(job.Name, ShownMissed),
 		Drains:    s.drains(),

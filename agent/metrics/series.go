@@ -209,6 +209,7 @@ func addState(p exposition.Page, j *scheduler.JobStatus, limits []alarm.Check) {
 	name, label := j.Job.Name, []string{"job_name", j.Job.Name}
 	p.Gauge("yacron2_job_info", "The schedule and the cluster policy of a job.", 1,
 		"cluster_policy", j.Job.PolicyName(), "job_name", name, "schedule", j.Job.ScheduleText)
+	addLabels(p, name, j.Job.Labels)
 	p.Gauge("yacron2_job_enabled", "Whether a job is enabled.", boolValue(j.Job.Enabled), label...)
 	p.Gauge("yacron2_job_paused", "Whether a job is paused on this node.", boolValue(j.Pause != nil), label...)
 	p.Gauge("yacron2_job_running", "Running instances of a job.", float64(j.ActiveRuns), label...)
@@ -231,6 +232,16 @@ func addState(p exposition.Page, j *scheduler.JobStatus, limits []alarm.Check) {
 	if last.ExitCode != nil {
 		p.Gauge("yacron2_job_last_run_exit_code", "The exit code of the newest run, negative for signals.", float64(*last.ExitCode), label...)
 	}
+}
+
+// addLabels adds the labels of a job. Their prefix keeps them apart from the labels of Prometheus, such as job. A job without
+// labels has the series too, so that a join does not drop its alerts.
+func addLabels(p exposition.Page, job string, labels map[string]string) {
+	pairs := []string{"job_name", job}
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		pairs = append(pairs, "label_"+key, labels[key])
+	}
+	p.Gauge("yacron2_job_labels", "The labels of a job, each with the prefix label_.", 1, pairs...)
 }
 
 // addTime adds an instant in Unix time, unless it is zero.

@@ -98,6 +98,9 @@ func (r Sender) aboutProblem(n alarm.Notification, job *jobspec.Job) *report.Rep
 		published, _ := hostjobs.Find(r.History.Host(p.Node), p.Job, time.Now())
 		job = published.Job // nil if the host has not published the job
 	}
+	if job != nil {
+		out.Labels = job.Labels
+	}
 	if job != nil && !n.Alarm.Resolved {
 		out.Description = job.Description
 	}

@@ -185,7 +185,7 @@ func (r Sender) about(hook report.Hook, j *jobspec.Job) *report.Report {
 	command := j.Command.Masked()
 	out := &report.Report{
 		Hook: hook, Job: j.Name, Line: command.Line, Argv: command.Argv, Shell: j.Shell,
-		Schedule: j.ScheduleText, Description: j.Description, Node: r.Node(), URL: r.link("job", j.Name),
+		Schedule: j.ScheduleText, Description: j.Description, Labels: j.Labels, Node: r.Node(), URL: r.link("job", j.Name),
 	}
 	if r.History != nil {
 		out.FirstJob = r.History.Names().First(j.Name)

@@ -2,6 +2,7 @@ package jobset
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -54,4 +55,37 @@ func TestParseRefusesBadLabels(t *testing.T) {
 	}
 	_, err := Parse(nil, append(tooMany[2:], "team="+strings.Repeat("é", 63)))
 	assert.NoError(t, err, "labels at the limits")
+}
+
+func TestTextOfATarget(t *testing.T) {
+	for _, labels := range []map[string]string{nil, {"team": "billing", "a": "b"}, {"odd": "*,x=%2A" + LabelsMark + "é"}} {
+		target := Target{Pattern: "in*", Labels: labels}
+		assert.Equal(t, target, TargetOf(target.String()), "the target after a round trip")
+		assert.Equal(t, labels == nil, Match(target.String(), "invoices"), "whether a version without labels applies %q", target)
+	}
+	assert.Equal(t, "* with labels a=b,team=%2A", Target{"*", map[string]string{"team": "*", "a": "b"}}.String(), "the stored form")
+	assert.Equal(t, Target{Pattern: "print with labels on"}, TargetOf("print with labels on"), "a pattern that only resembles a target")
+}
+
+func TestCheck(t *testing.T) {
+	jobs := map[string]map[string]string{"invoices": {"team": "billing"}, "dump": {"site": "a"}}
+	for _, c := range []struct{ patterns, labels, warning, err string }{
+		{"", "", "", ""},
+		{"invoices d*", "", "", ""},
+		{"invoices x* y*", "", "no job matches x* or y*", ""},
+		{"dump", "team=billing", "no job matches dump with team=billing", ""},
+		{"", "team=billing site=a", "no job matches * with site=a, team=billing", ""},
+		{"dump dumb", "", "no job matches dumb", `no job matches "dumb"`},
+		{"", "team=web", "no job matches * with team=web", `no job has the label "team=web"`},
+	} {
+		selection, err := Parse(strings.Fields(c.patterns), strings.Fields(c.labels))
+		require.NoError(t, err)
+		warning, err := selection.Check(maps.All(jobs))
+		assert.Equal(t, c.warning, warning, "warning for %+v", selection)
+		if c.err == "" {
+			assert.NoError(t, err)
+		} else {
+			assert.EqualError(t, err, c.err)
+		}
+	}
 }

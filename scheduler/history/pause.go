@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -30,7 +30,7 @@ type Pause struct {
 	By    string    `json:"by,omitempty"`   // who, if known
 	// Everywhere is set if the pause applies to all nodes of the cluster.
 	Everywhere bool `json:"everywhere,omitempty"`
-	// Pattern is set if Job is a pattern. The pause then applies to all matching jobs; see Match.
+	// Pattern is set if Job is the text of a jobset.Target. The pause then applies to all matching jobs.
 	Pattern bool `json:"pattern,omitempty"`
 	// Pauses sets these for an entry of a crontab among the configuration files. They are as in CrontabEntry.
 	EntryID  string `json:"entry,omitempty"`
@@ -50,27 +50,11 @@ func (p Pause) endsAfter(q Pause) bool {
 	return !q.Until.IsZero() && (p.Until.IsZero() || p.Until.After(q.Until))
 }
 
-// Match reports whether a job name matches a pattern, in which each * stands for any text.
-func Match(pattern, name string) bool {
-	part, pattern, more := strings.Cut(pattern, "*")
-	if !more {
-		return part == name
-	}
-	rest, ok := strings.CutPrefix(name, part)
-	for ok {
-		part, pattern, more = strings.Cut(pattern, "*")
-		if !more {
-			return strings.HasSuffix(rest, part)
-		}
-		_, rest, ok = strings.Cut(rest, part)
-	}
-	return false
-}
+// Match is jobset.Match.
+func Match(pattern, name string) bool { return jobset.Match(pattern, name) }
 
-// MatchAny reports whether a job name matches one of the patterns.
-func MatchAny(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool { return Match(pattern, name) })
-}
+// MatchAny is jobset.MatchAny.
+func MatchAny(patterns []string, name string) bool { return jobset.MatchAny(patterns, name) }
 
 // Active reports whether the pause is in force.
 func (p Pause) Active(now time.Time) bool {
@@ -89,13 +73,14 @@ func (p Pause) Period() Span {
 type Pauses struct {
 	*changes
 	own      map[string]Pause
-	ended    map[string][]Span       // see Ended
-	cluster  map[string]ClusterPause // by Pause.key
-	patterns []ClusterPause          // the entries of cluster that are patterns
-	jobs     []string                // sorted, from the last Prune
-	prunedTo time.Time               // zero before the first Prune
-	entries  entryIndex              // see SetEntries
-	machine  nameIndex               // the entries of the machine's crontabs
+	ended    map[string][]Span            // see Ended
+	cluster  map[string]ClusterPause      // by Pause.key
+	patterns []ClusterPause               // the entries of cluster that are patterns
+	jobs     []string                     // sorted, from the last Prune
+	prunedTo time.Time                    // zero before the first Prune
+	entries  entryIndex                   // see SetEntries
+	machine  nameIndex                    // the entries of the machine's crontabs
+	labels   map[string]map[string]string // see SetLabels
 	lastEdit CrontabEdit
 	planned  []PlannedPeriod // see Planned; never changed in place
 }
@@ -145,7 +130,8 @@ func (s *Pauses) obsolete(p ClusterPause) bool {
 
 func (s *Pauses) concernsJobs(p Pause) bool {
 	if p.Pattern {
-		return slices.ContainsFunc(s.jobs, func(job string) bool { return Match(p.Job, job) })
+		target := jobset.TargetOf(p.Job)
+		return slices.ContainsFunc(s.jobs, func(job string) bool { return target.Matches(job, s.labels[job]) })
 	}
 	_, found := slices.BinarySearch(s.jobs, p.Job)
 	return found
@@ -211,15 +197,15 @@ func (s *Pauses) current(job string) (Pause, bool) {
 	if len(s.cluster)+len(s.planned) == 0 || ok && p.Active(s.now()) {
 		return p, ok
 	}
-	if shared, found := s.everywhere(job); found {
+	if shared, found := s.everywhere(job, s.labels[job]); found {
 		return shared, true
 	}
 	return p, ok
 }
 
 // everywhere returns the cluster-wide pause of a job, which may have expired; mu is held.
-func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
-	for _, q := range s.allEverywhere(job) {
+func (s *Pauses) everywhere(job string, labels map[string]string) (p Pause, ok bool) {
+	for _, q := range s.allEverywhere(job, labels) {
 		if !ok || !p.Active(s.now()) || q.endsAfter(p) {
 			p, ok = q, true
 		}
@@ -228,12 +214,12 @@ func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 }
 
 // allEverywhere returns the cluster-wide pauses of a job. Only the first one may have expired; mu is held.
-func (s *Pauses) allEverywhere(job string) (all []Pause) {
+func (s *Pauses) allEverywhere(job string, labels map[string]string) (all []Pause) {
 	own, decided := s.cluster[job]
 	if decided && !own.Over && !s.isForOtherJob(&own) {
 		all = append(all, own.Pause)
 	}
-	for _, p := range s.indirectPauses(job) {
+	for _, p := range s.indirectPauses(job, labels) {
 		if !p.Over && p.Active(s.now()) && !own.resumedAfter(p.Since) {
 			all = append(all, p.Pause)
 		}
@@ -243,10 +229,10 @@ func (s *Pauses) allEverywhere(job string) (all []Pause) {
 
 // indirectPauses returns the cluster-wide pauses that cover a job without being stored under its name: patterns and planned
 // pauses. A resume of the job exempts it from those that began earlier; mu is held.
-func (s *Pauses) indirectPauses(job string) []ClusterPause {
-	found := s.begunPauses(job)
+func (s *Pauses) indirectPauses(job string, labels map[string]string) []ClusterPause {
+	found := s.begunPauses(job, labels)
 	for _, p := range s.patterns {
-		if patternCovers(s.Names(), p.Job, job, p.Since) {
+		if s.covers(p.Job, job, labels, p.Since) {
 			found = append(found, p)
 		}
 	}

@@ -80,7 +80,10 @@ func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 
 // Periods returns the periods in which a job was or is paused on all nodes, by name or by a pattern.
 // They are in no order and may overlap. Planned pauses are included once they have begun.
-func (s *Pauses) Periods(job string) (periods []Span) {
+func (s *Pauses) Periods(job string) []Span { return s.PeriodsWith(job, s.LabelsOf(job)) }
+
+// PeriodsWith is Periods for a job that may belong to a different host.
+func (s *Pauses) PeriodsWith(job string, labels map[string]string) (periods []Span) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	var own []decision
@@ -90,7 +93,7 @@ func (s *Pauses) Periods(job string) (periods []Span) {
 			periods = p.appendPeriods(periods, nil)
 		}
 	}
-	for _, p := range s.indirectPauses(job) {
+	for _, p := range s.indirectPauses(job, labels) {
 		periods = p.appendPeriods(periods, own)
 	}
 	return periods

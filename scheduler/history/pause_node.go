@@ -12,10 +12,10 @@ import (
 const NodePauseKind = "node-pause"
 
 // PauseEverywhere returns the pause of a job that is in force on all nodes, or nil.
-func (h *DB) PauseEverywhere(job string) *Pause {
+func (h *DB) PauseEverywhere(job string, labels map[string]string) *Pause {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	if p, _ := h.Pauses.everywhere(job); p.Active(h.now()) {
+	if p, _ := h.Pauses.everywhere(job, labels); p.Active(h.now()) {
 		return new(p)
 	}
 	return nil

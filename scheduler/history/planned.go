@@ -217,7 +217,7 @@ func (s *Pauses) presentMatch(p *PlannedPeriod) string {
 }
 
 // begunPauses returns the planned pauses that have begun, and that cover a job. They may be over; mu is held.
-func (s *Pauses) begunPauses(job string) (begun []ClusterPause) {
+func (s *Pauses) begunPauses(job string, labels map[string]string) (begun []ClusterPause) {
 	now := s.now()
 	for i := range s.planned {
 		p := &s.planned[i]
@@ -225,7 +225,7 @@ func (s *Pauses) begunPauses(job string) (begun []ClusterPause) {
 			continue
 		}
 		match := s.presentMatch(p)
-		if match == job && !p.Pattern || p.Pattern && patternCovers(s.Names(), p.Match, job, p.At) {
+		if match == job && !p.Pattern || p.Pattern && s.covers(p.Match, job, labels, p.At) {
 			pause := Pause{Job: match, Pattern: p.Pattern, Since: p.From, Until: p.Until, Note: p.Note, By: p.By, Everywhere: true}
 			begun = append(begun, ClusterPause{Pause: pause})
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/wallclock"
 )
@@ -15,7 +16,7 @@ import (
 // Match and Node identify the silence, and the newest decision takes precedence. Package health decides which
 // problems a silence covers.
 type Silence struct {
-	Match string    `json:"match,omitempty"`
+	Match string    `json:"match,omitempty"` // the text of a jobset.Target
 	Node  string    `json:"node,omitempty"`
 	Since time.Time `json:"since"`          // the time of the decision
 	Until time.Time `json:"until,omitzero"` // zero if the decision ends the silence
@@ -104,8 +105,9 @@ func (s Silences) InEffect() []Silence {
 	names := s.kv.Names()
 	for _, naming := range names.All() {
 		for i, at := range givenAt {
-			if silence := silences[i]; !Match(silence.Match, naming.Name) && patternCovers(names, silence.Match, naming.Name, at) {
-				silence.Match = naming.Name
+			silence, target := silences[i], jobset.TargetOf(silences[i].Match)
+			if !Match(target.Pattern, naming.Name) && patternCovers(names, target.Pattern, naming.Name, at) {
+				silence.Match = jobset.Target{Pattern: naming.Name, Labels: target.Labels}.String()
 				silences = append(silences, silence)
 			}
 		}

@@ -43,6 +43,7 @@ func (r *Report) variables() templateData {
 	v := templateData{
 		"name":        r.Job,
 		"description": r.Description,
+		"labels":      valuesOf(r.Labels),
 		"command":     r.Line,
 		"shell":       r.Shell,
 		"schedule":    r.Schedule,

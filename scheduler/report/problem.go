@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -110,6 +111,9 @@ func (r *Report) problemDetails() string {
 	if jobs := r.Problem.Jobs; len(jobs) > 0 {
 		lines = append(lines, "Jobs affected: "+SingleLine(shorten(strings.Join(jobs, ", "), maxSlackText/2)))
 	}
+	if len(r.Labels) > 0 {
+		lines = append(lines, "Labels: "+strings.Join(jobset.Pairs(r.Labels), ", "))
+	}
 	for _, output := range []Output{r.Problem.FirstErrors, r.Stderr} {
 		for line := range strings.Lines(printable(unicodeLineBreaks.Replace(output.plain()))) {
 			lines = append(lines, "| "+strings.TrimSuffix(line, "\n"))
@@ -132,7 +136,7 @@ func (r *Report) addProblemVariables(v templateData) {
 		p := one.Problem
 		return map[string]any{
 			"key": one.Alarm.Check, "kind": p.Kind, "code": p.Code, "job": one.Job, "jobs": append([]string{}, p.Jobs...), "node": one.RanOn,
-			"cause": one.cause(), "run_id": one.RunID, "repair": p.Repair, "url": one.URL,
+			"cause": one.cause(), "run_id": one.RunID, "repair": p.Repair, "url": one.URL, "labels": valuesOf(one.Labels),
 			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(), "error_line": SingleLine(p.ErrorLine),
 		}
 	})

@@ -146,3 +146,12 @@ func TestReceiversShowTheHostWithTheProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsOfAProblem(t *testing.T) {
+	r := problemOf("x", false)
+	r.Labels = map[string]string{"team": "{{ node }}", "site": "a"}
+	subject, body, err := r.variables().message(new("{{ labels.site }} {{ problems[0].labels.team }}"), nil)
+	require.NoError(t, err)
+	assert.Equal(t, "a {{ node }}", subject, "subject")
+	assert.Contains(t, body, "\nLabels: site=a, team={{ node }}\n", "body")
+}

@@ -42,7 +42,8 @@ type Report struct {
 
 	Values map[string]string // those that the run was started with, has received, or has written
 
-	Description string // of the job; may be ""
+	Description string            // of the job; may be ""
+	Labels      map[string]string // of the job
 
 	Success    bool
 	Lost       bool   // how the run ended is not known; Success is false

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,6 +98,9 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_SLA_THRESHOLD_SECONDS", wholeSeconds(alarm.Limit)},
 		{"YACRON2_SLA_OBSERVED_SECONDS", wholeSeconds(alarm.Observed)},
 		{"YACRON2_LAST_SUCCESS_AT", rfc3339(alarm.LastSuccess)},
+	}
+	for _, key := range slices.Sorted(maps.Keys(report.Labels)) {
+		own = append(own, [2]string{"YACRON2_LABEL_" + strings.ToUpper(key), report.Labels[key]})
 	}
 	if report.Problem != nil {
 		own = append(own,

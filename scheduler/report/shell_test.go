@@ -11,6 +11,7 @@ import (
 func TestShell(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "out")
 	r := failed("j b")
+	r.Labels = map[string]string{"team": "$data"}
 	r.Stdout.Text = strings.Repeat("ü", shellText+1)
 	r.Stderr.Text = strings.Repeat("x", shellText-1) + "\x00"
 	b := newFixture(t, Config{Environ: []string{"PATH=/usr/bin:/bin", "OUT=" + out, "YACRON2_STDOUT=stale"}})
@@ -18,13 +19,13 @@ func TestShell(t *testing.T) {
 		echo "$YACRON2_FAIL_REASON|$YACRON2_FAILED|$YACRON2_JOB_NAME|$YACRON2_JOB_COMMAND|$YACRON2_JOB_SCHEDULE|$YACRON2_RETCODE" >$OUT
 		printf %s "$YACRON2_STDOUT" | wc -c >>$OUT
 		printf %s "$YACRON2_STDERR" | wc -c >>$OUT
-		echo "$YACRON2_STDOUT_TRUNCATED $YACRON2_STDERR_TRUNCATED ${A-unset} $YACRON2_NODE $YACRON2_HOOK $YACRON2_FIRING" >>$OUT`}}, r)
+		echo "$YACRON2_STDOUT_TRUNCATED $YACRON2_STDERR_TRUNCATED ${A-unset} $YACRON2_NODE $YACRON2_HOOK $YACRON2_FIRING $YACRON2_LABEL_TEAM" >>$OUT`}}, r)
 	b.wantNoFailure(t)
 	got, err := os.ReadFile(out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "failsWhen=nonzeroReturn and retcode=3|1|j b|make backup|0 3 * * *|3\n32768\n16386\n1 0 unset node-a onFailure 2031-03-01T03:00:00Z\n"
+	want := "failsWhen=nonzeroReturn and retcode=3|1|j b|make backup|0 3 * * *|3\n32768\n16386\n1 0 unset node-a onFailure 2031-03-01T03:00:00Z $data\n"
 	if string(got) != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -20,8 +20,8 @@ func (q *Query) jobOf(r history.Record) string {
 // selectsRecord checks the status and the job of a record, which its series does not always determine.
 func (q *Query) selectsRecord(r history.Record) bool {
 	job := q.jobOf(r)
-	matches := q.Job == "" || history.Match(q.Job, job) || history.Match(q.Job, r.Job())
-	return matches && (q.Allow == nil || q.Allow(job)) && q.selectsStatus(r.Status())
+	isAllowed := (q.Allow == nil || q.Allow(job)) && (q.AllowRecord == nil || q.AllowRecord(r, job))
+	return (q.matches(job) || q.matches(r.Job())) && isAllowed && q.selectsStatus(r.Status())
 }
 
 // formerNames returns the names whose records may belong to a selected job, although the query may not select those names.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -20,8 +21,13 @@ var ErrCursor = errors.New("invalid cursor")
 
 // Query selects records. A field with its zero value does not restrict the selection.
 type Query struct {
-	Job     string                // a pattern, see history.Match; it selects a renamed job by its present name too
-	Allow   func(job string) bool // narrows Job by the present names
+	Job   string                // a pattern, see history.Match; it selects a renamed job by its present name too
+	Allow func(job string) bool // narrows Job by the present names
+	// MoreJobs are further patterns. If Job is set, a job must match Job or one of them.
+	MoreJobs []string
+	// AllowRecord narrows Allow for the jobs that several hosts have under one name. job is the present name.
+	AllowRecord func(r history.Record, job string) bool
+
 	Node    string
 	Status  []string  // see history.Record.Status
 	Trigger []string  // missed firings have no trigger
@@ -58,8 +64,11 @@ func (q *Query) counts(r history.Record) bool {
 
 // SelectsJob reports whether the query is about a job.
 func (q *Query) SelectsJob(job string) bool {
-	matches := q.Job == "" || history.Match(q.Job, job)
-	return matches && (q.Allow == nil || q.Allow(job))
+	return q.matches(job) && (q.Allow == nil || q.Allow(job))
+}
+
+func (q *Query) matches(job string) bool {
+	return q.Job == "" || jobset.Match(q.Job, job) || jobset.MatchAny(q.MoreJobs, job)
 }
 
 func (q *Query) allJobs() bool { return strings.Trim(q.Job, "*") == "" && q.Allow == nil }
@@ -282,7 +291,7 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 			s.Total += took
 		}
 	}
-	if a.prepare(&q); !a.hasFile() || q.Shared != nil || q.hasRenames() {
+	if a.prepare(&q); !a.hasFile() || q.Shared != nil || q.AllowRecord != nil || q.hasRenames() {
 		return sums, a.eachSample(q, func(s sample) { add(s.at, s.head.Status(), s.amount) })
 	}
 	return sums, a.read(func(t *txn) error {

@@ -25,7 +25,7 @@ func (t *txn) selected(q *Query, scope string) selection {
 	if scope == ofJob {
 		former = q.formerNames()
 	}
-	if scope == ofJob && len(former) == 0 {
+	if scope == ofJob && len(former)+len(q.MoreJobs) == 0 {
 		literal, _, pattern := strings.Cut(q.Job, "*")
 		prefix += literal
 		if !pattern && literal != "" {

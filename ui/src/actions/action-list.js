@@ -9,6 +9,7 @@ import { Filters } from '../widgets/filters.js';
 import { listed, utc, when } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
 import { store } from '../state/store.js';
+import { targetText } from '../lib/name-patterns.js';
 
 class ActionList extends HTMLElement {
   #filters = new Filters();
@@ -78,7 +79,7 @@ function row(a) {
           },
           isolated(a.job),
         ),
-      isolated(a.match ?? ''),
+      isolated(targetText(a)),
       a.target && isolated(`${a.job || a.match ? ' on ' : ''}${a.target}`),
     ),
     isolated([a.node, a.via, a.address].filter(Boolean).join(', ')),

@@ -9,7 +9,7 @@ import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
 import { count, errorText, listed, when } from '../lib/format.js';
 import { activeRuns, pausesOf, problemsOf } from '../health/job-health.js';
-import { matches } from '../lib/name-patterns.js';
+import { selects, targetText } from '../lib/name-patterns.js';
 import { split } from '../api/qualified-names.js';
 import { valueLines } from '../runs/values.js';
 import { ownerOf } from '../cluster/host-work.js';
@@ -223,8 +223,8 @@ export async function askDrop({ job: name }) {
 /** Asks whether to stop a run of a removed job. @param {RemovedRun} run */
 export const askCancelRemoved = (run) => askStop({ job: run.job, run });
 
-/** @param {{job?: string, match?: string}} which */
-const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
+/** @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
+const named = (which) => which.job ?? (targetText(which) === '*' ? 'All jobs' : `Jobs that match ${targetText(which)}`);
 
 /** @param {string[]} nodes that have not received the change yet */
 const pending = (nodes) => (nodes.length > 0 ? `; the change has not yet reached ${nodes.join(', ')}` : '');
@@ -238,7 +238,7 @@ function warn(warning) {
 
 /**
  * Pauses jobs on all nodes, or the job of one host there.
- * @param {{job?: string, match?: string}} which
+ * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @param {number} seconds
  * @param {string} note
  */
@@ -258,19 +258,20 @@ export async function pause(which, seconds, note) {
   return done;
 }
 
-/** The jobs of a resume that a different pause still covers. @param {{job?: string, match?: string}} which */
-async function stillPaused({ job: name, match = '' }) {
+/** The jobs of a resume that a different pause still covers. @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
+async function stillPaused({ job: name, ...target }) {
   if (name !== undefined) {
     await store.touch(name);
     return pausesOf(store.entries.get(name)?.job).length > 0 ? [name] : [];
   }
   return store
     .list()
-    .filter(({ job }) => matches(match, split(job.name).name) && pausesOf(job).some((other) => other.match !== match))
+    .filter(({ job }) => selects(target, split(job.name).name, job.labels))
+    .filter(({ job }) => pausesOf(job).some((other) => targetText(other) !== targetText(target)))
     .map(({ job }) => job.name);
 }
 
-/** Ends a pause. @param {{job?: string, match?: string}} which */
+/** Ends a pause. @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
 export async function resume(which) {
   const job = store.entries.get(which.job ?? '')?.job;
   const isOnHostOnly = job?.host && !pausesOf(job).some(({ everywhere }) => everywhere);

@@ -182,7 +182,7 @@ class MaintenancePage extends HTMLElement {
     const { job, match } = this.#chosen();
     if (this.#isPlanned) {
       const isSame = (/** @type {import('../api/types.js').PlannedPeriod} */ period) =>
-        period.kind === 'pause' && period.match === match && period.job === (job && split(job).name);
+        period.kind === 'pause' && period.match === match && !period.labels && period.job === (job && split(job).name);
       return this.#planned.ahead.find((period) => isSame(period) && Date.parse(period.from) === this.#start());
     }
     const isOfHost = store.entries.get(job ?? '')?.job.host !== undefined;
@@ -320,7 +320,11 @@ function pauseItem(held, now) {
       pause.until && ` until ${when(pause.until, now)}`,
       h('div', { class: 'dim' }, noteAndAuthor(pause)),
     ),
-    actionButton('Resume', () => void actions.resume(match === undefined ? { job } : { match }), { class: 'operates' }),
+    actionButton(
+      'Resume',
+      () => void actions.resume(match === undefined ? { job } : { match: pause.match, labels: pause.labels }),
+      { class: 'operates' },
+    ),
   );
 }
 

@@ -9,10 +9,11 @@ import { actionButton, h, isolated, redraw, warning } from '../lib/dom.js';
 import { when } from '../lib/format.js';
 import { Resource } from '../state/resource.js';
 import { store } from '../state/store.js';
+import { targetText } from '../lib/name-patterns.js';
 
 /** Names what a period covers. @param {PlannedPeriod} period */
-function subject({ job, match, node }) {
-  const jobs = match === '*' ? 'All jobs' : (job ?? match);
+function subject({ job, node, ...target }) {
+  const jobs = targetText(target) === '*' ? 'All jobs' : (job ?? targetText(target));
   return jobs ? jobs + (node ? ` on ${node}` : '') : `Node ${node}`;
 }
 

@@ -7,7 +7,7 @@ import { embedded } from '../lib/text-direction.js';
 import { actionButton, h, isolated, redraw, setText } from '../lib/dom.js';
 import { count, when } from '../lib/format.js';
 import { split } from '../api/qualified-names.js';
-import { matches } from '../lib/name-patterns.js';
+import { selects, targetText } from '../lib/name-patterns.js';
 import { period } from '../lib/periods.js';
 import { store } from '../state/store.js';
 import { foldedJobs } from '../health/summary.js';
@@ -29,8 +29,8 @@ const lengths = {
 };
 
 /** Says what a silence covers, and until when. @param {Silence} silence */
-function silenceTitle({ match, node, until }) {
-  const jobs = match === '*' ? 'Every job' : match;
+function silenceTitle({ node, until, ...target }) {
+  const jobs = targetText(target) === '*' ? 'Every job' : targetText(target);
   const subject = jobs ? jobs + (node ? ` on ${node}` : '') : `Node ${node}`;
   return `${subject} is silenced until ${when(until, store.now())}`;
 }
@@ -39,12 +39,12 @@ function silenceTitle({ match, node, until }) {
 export const noteAndAuthor = ({ note, by }) =>
   [note && embedded(note.replace(/[^.?!]$/, '$&.')), by && `Set by ${embedded(by)}.`].filter(Boolean).join(' ');
 
-/** Says what a new silence would cover. @param {string} match @param {string} node */
-function coverage(match, node) {
+/** Says what a new silence would cover. @param {string} match @param {string} node @param {Silence['labels']} [labels] */
+function coverage(match, node, labels) {
   if (match) {
     const jobs = foldedJobs().filter(({ job, group }) => {
       const ofOtherHost = node && job.host && !(group?.hosts ?? [job.host]).includes(node);
-      return !ofOtherHost && matches(match, split(job.name).name);
+      return !ofOtherHost && selects({ match, labels }, split(job.name).name, job.labels);
     });
     return jobs.length === 0 ? 'No job matches.' : `Covers ${count(jobs.length, 'job')}${node && ` on ${node}`}.`;
   }
@@ -156,16 +156,20 @@ export function showSilences() {
 }
 
 /** Whether a silence covers the problems of a job on at least one host. @param {Silence} silence @param {Job} job */
-function covers({ match, node }, job) {
+function covers({ match, labels, node }, job) {
   const mayRunThere = !node || (job.host ? job.host === node : store.allows(job, node));
   const runsPerHost = Boolean(job.host) || store.everywhere(job) || !store.cluster?.elect_leader;
-  return mayRunThere && (match ? matches(match, split(job.name).name) : runsPerHost);
+  return mayRunThere && (match ? selects({ match, labels }, split(job.name).name, job.labels) : runsPerHost);
 }
 
 /** Ends a silence from the page of a job. Asks first if the silence covers more than the job. @param {Silence} silence @param {Job} job */
 async function endForJob(silence, job) {
   const namesJob = silence.match === split(job.name).name;
-  const scope = h('p', {}, isolated(`${silenceTitle(silence)}. ${coverage(silence.match ?? '', silence.node ?? '')}`));
+  const scope = h(
+    'p',
+    {},
+    isolated(`${silenceTitle(silence)}. ${coverage(silence.match ?? '', silence.node ?? '', silence.labels)}`),
+  );
   if (namesJob || (await confirmed('End the whole silence?', 'unsilence-dialog', [scope], 'Unsilence'))) {
     await actions.unsilence(silence);
   }

@@ -3,6 +3,7 @@
 
 /** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './qualified-names.js';
+import { labelPairs } from '../lib/name-patterns.js';
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -351,13 +352,13 @@ export const decide = (name, approval) => post(jobPath(name, 'decision'), approv
 
 /**
  * Ends the pause of a job, or of all whose names match a pattern, on all nodes.
- * @param {{job?: string, match?: string}} which
+ * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @returns {Promise<ClusterPause>}
  */
 export const resume = async (which) => readBody((await post(pausePath(which, 'resume'))).json());
 /**
  * Pauses a job, or all whose names match a pattern, on all nodes.
- * @param {{job?: string, match?: string}} which
+ * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @param {{seconds: number, note?: string}} body
  * @returns {Promise<ClusterPause>}
  */
@@ -376,9 +377,15 @@ export const pauseOnHost = async (name, body) => ({
 /** @param {string} name @returns {Promise<ClusterPause>} */
 export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => ({ unreached: [] }));
 
-/** @param {{job?: string, match?: string}} which @param {string} action */
-const pausePath = ({ job: name, match = '' }, action) =>
-  name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere);
+/** @param {{job?: string, match?: string, labels?: Record<string, string>}} which @param {string} action */
+const pausePath = ({ job: name, match = '', labels }, action) => {
+  const narrowing = labelPairs({ labels })
+    .map((pair) => `&label=${encodeURIComponent(pair)}`)
+    .join('');
+  return name === undefined
+    ? `${action}?match=${encodeURIComponent(match)}${narrowing}`
+    : jobPath(name, action, everywhere);
+};
 
 /** @returns {Promise<PlannedPeriod[]>} */
 export const planned = () => get('planned');
@@ -394,7 +401,8 @@ export const removedRuns = () => get('removed-runs');
 /** @param {SilenceRequest} body @returns {Promise<SilenceResult>} */
 export const silence = async (body) => readBody((await post('silence', body)).json());
 /** @param {Silence} ended @returns {Promise<SilenceResult>} */
-export const unsilence = async ({ match, node }) => readBody((await post('unsilence', { match, node })).json());
+export const unsilence = async ({ match, labels, node }) =>
+  readBody((await post('unsilence', { match, labels, node })).json());
 
 /** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
 export async function reload() {

@@ -6,6 +6,7 @@ import { h, isolated, replace, tableHead } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { statuses } from './members.js';
 import { store } from '../state/store.js';
+import { targetText } from '../lib/name-patterns.js';
 
 const limit = 100;
 
@@ -26,7 +27,7 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     return [
       '',
       node,
-      `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${embedded(pause.note)}` : ''}`,
+      `${job ?? `jobs matching ${targetText(pause)}`} ${kind}${who(pause.by)}${pause.note ? `: ${embedded(pause.note)}` : ''}`,
     ];
   }
   if (kind === 'role' && role) {

@@ -9,6 +9,7 @@ import { foldGroups } from './job-groups.js';
 import { roleOf } from '../cluster/members.js';
 import { stopsCluster, troubledNodes } from './node-problems.js';
 import { store } from '../state/store.js';
+import { targetText } from '../lib/name-patterns.js';
 
 /** All jobs, with one entry for each group. */
 export const foldedJobs = () => foldGroups(store.list(), store.groups);
@@ -88,13 +89,13 @@ const blockedSteps = () => foldedJobs().filter(({ job }) => isBlocked(job) && !i
 /** Whether nothing needs attention. */
 export function allHealthy() {
   const known = store.problemsKnown && !store.trouble.cluster && !store.notReady;
-  const allPaused = pauses().some((pause) => pause.match === '*');
+  const allPaused = pauses().some(({ pause }) => targetText(pause) === '*');
   const jobsAreHealthy = !store.list().some(needsAttention) && blockedSteps() === 0;
   return known && !allPaused && unsilencedTroubles().length === 0 && jobsAreHealthy;
 }
 
 /**
- * What is paused on any node: patterns first, then single jobs.
+ * What is paused on any node: patterns first, then single jobs. match includes the labels of a pause.
  * @returns {{match?: string, job?: string, where?: string, pause: Pause, jobs: number}[]}
  */
 export function pauses() {
@@ -102,7 +103,7 @@ export function pauses() {
   const found = new Map();
   for (const { job } of store.entries.values()) {
     for (const pause of pausesOf(job)) {
-      const subject = pause.match === undefined ? { job: job.name } : { match: pause.match };
+      const subject = pause.match === undefined ? { job: job.name } : { match: targetText(pause) };
       const key = JSON.stringify([subject, pause.everywhere && pause.since]);
       const where = pause.node ? ` on ${listed((job.paused_on ?? []).map(({ node = '' }) => node))}` : '';
       const known = found.get(key) ?? { ...subject, where, pause, jobs: 0 };
@@ -142,7 +143,7 @@ export function headline() {
   if (unsilencedTroubles().length > 0) {
     return store.cluster?.enabled ? 'The cluster needs attention' : 'This agent needs attention';
   }
-  const all = pauses().find((pause) => pause.match === '*');
+  const all = pauses().find(({ pause }) => targetText(pause) === '*');
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
   }

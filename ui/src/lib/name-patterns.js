@@ -18,6 +18,19 @@ export function matches(pattern, name) {
   return name.length - at >= last.length && name.endsWith(last);
 }
 
+/** @typedef {{match?: string, labels?: Record<string, string>}} Target the jobs of a pause or a silence */
+
+/** The labels of a target in the form KEY=VALUE. @param {Target} target */
+export const labelPairs = ({ labels = {} }) => Object.entries(labels).map((pair) => pair.join('='));
+
+/** The pattern of a target with its labels. It is "*" only for all jobs. @param {Target} target */
+export const targetText = (target) =>
+  (target.match ?? '') + (target.labels ? ` with ${labelPairs(target).join(', ')}` : '');
+
+/** Whether a target covers a job. @param {Target} target @param {string} name @param {Record<string, string>} [own] its labels */
+export const selects = ({ match = '', labels = {} }, name, own = {}) =>
+  matches(match, name) && Object.entries(labels).every(([key, value]) => own[key] === value);
+
 /**
  * Whether the key nodes of a job allows a node.
  * @param {string[]} nodes names and tags; "+" combines, "!" excludes

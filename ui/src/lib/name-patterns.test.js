@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { allows, matches } from './name-patterns.js';
+import { allows, matches, selects, targetText } from './name-patterns.js';
 
-// As Match of scheduler/history.
+test('labels narrow a pattern', () => {
+  const target = { match: '*', labels: { team: 'data' } };
+  assert.equal(targetText(target), '* with team=data');
+  assert.equal(selects(target, 'dump', { team: 'data', site: 'a' }), true);
+  assert.equal(selects(target, 'dump', { team: 'web' }), false);
+  assert.equal(selects(target, 'dump'), false);
+});
+
+// As Match of internal/jobset.
 for (const [pattern, yes, no] of [
   ['*', ['', 'a', 'a/b *'], []],
   ['backup', ['backup'], ['backup-db', 'Backup', '']],

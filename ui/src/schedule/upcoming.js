@@ -3,7 +3,7 @@
 /** @import {Job, PlannedPeriod} from '../api/types.js' */
 import { split } from '../api/qualified-names.js';
 import { pauseOf, pausesOf } from '../health/job-health.js';
-import { matches } from '../lib/name-patterns.js';
+import { selects } from '../lib/name-patterns.js';
 
 // A job with more firings on one day has a single entry.
 const maxSeparate = 3;
@@ -19,8 +19,8 @@ export function pausedPeriods(job, planned) {
   // The pause of a single node may leave the job running elsewhere.
   const current = pausesOf(job).filter((pause) => pause.everywhere || pauseOf(job));
   const ahead = planned.filter(
-    ({ kind, begun, job: named, match }) =>
-      kind === 'pause' && !begun && (match ? matches(match, name) : named === name),
+    ({ kind, begun, job: named, match, labels }) =>
+      kind === 'pause' && !begun && (match ? selects({ match, labels }, name, job.labels) : named === name),
   );
   return [...current.map(({ since, until }) => ({ from: since, until })), ...ahead].map(({ from, until }) => ({
     from: Date.parse(from),

@@ -1,0 +1,37 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// narrowStatus removes what concerns only other jobs than the selected ones.
+func (c *command) narrowStatus(ctx context.Context, s *overall, overview *api.Overview) error {
+	if c.selection.IsAll() {
+		return nil
+	}
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{})
+	if err != nil {
+		return err
+	}
+	isOther := func(j api.Job) bool { return !c.selects(j) }
+	s.selected = slices.DeleteFunc(jobs, isOther)
+	overview.Notable = slices.DeleteFunc(overview.Notable, isOther)
+	overview.Jobs, overview.Running = len(s.selected), 0
+	for _, job := range s.selected {
+		if job.Running {
+			overview.Running++
+		}
+	}
+
+	coversNone := func(pattern string, labels api.Labels) bool { // Without a pattern, a silence is about a host.
+		target := targetOf(pattern, labels)
+		return pattern != "" && !slices.ContainsFunc(s.selected, func(j api.Job) bool { return target.Matches(j.Name, j.Labels) })
+	}
+	s.Silences = slices.DeleteFunc(s.Silences, func(silence api.Silence) bool { return coversNone(silence.Match, silence.Labels) })
+	s.Planned = slices.DeleteFunc(s.Planned, func(p api.PlannedPeriod) bool { return coversNone(p.Job+p.Match, p.Labels) })
+	s.RemovedRuns = slices.DeleteFunc(s.RemovedRuns, func(r api.RemovedRun) bool { return !c.selectsRemoved(r) })
+	return nil
+}
