@@ -43,8 +43,11 @@ func (rt route) admitLimited(r *http.Request) error {
 // isFormerNameOfHiddenJob reports whether a request names a job that has since been renamed beyond the patterns of the token.
 // The history would answer with the records of all its names.
 func (c catalog) isFormerNameOfHiddenJob(rt route, r *http.Request) bool {
-	isLimited := rt.namesJob() && tokenOf(r).jobs != ""
-	return isLimited && !tokenOf(r).sees(c.history.Names().Present(jobName(r), 0))
+	if !rt.namesJob() || tokenOf(r).jobs == "" {
+		return false
+	}
+	present := c.history.Names().Present(jobName(r), 0)
+	return present != jobName(r) && !tokenOf(r).sees(present)
 }
 
 func (rt route) namesJob() bool { return strings.HasPrefix(rt.pattern, "/jobs/{name}") }

@@ -109,6 +109,7 @@
  * @property {string} node
  * @property {string} [job]
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [target]
  * @property {string} [who]
  * @property {"token"|"proxy"|"socket"} [auth]
@@ -255,6 +256,7 @@
  * @property {string} [warning]
  * @property {boolean} [everywhere]
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [node]
  */
 
@@ -310,9 +312,12 @@
  * @property {boolean} [silenced]
  */
 
+/** @typedef {Record<string, string>} Labels */
+
 /**
  * @typedef {object} Silence
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [node]
  * @property {Instant} since
  * @property {Instant} until
@@ -325,6 +330,7 @@
  * @property {"pause"|"silence"} kind
  * @property {string} [job]
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [node]
  * @property {Instant} from
  * @property {Instant} [until]
@@ -343,6 +349,7 @@
 /**
  * @typedef {object} SilenceRequest
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [node]
  * @property {number} [seconds]
  * @property {string} [note]
@@ -352,6 +359,7 @@
 /**
  * @typedef {object} UnsilenceRequest
  * @property {string} [match]
+ * @property {Labels} [labels]
  * @property {string} [node]
  */
 
@@ -624,6 +632,7 @@
  * @property {string} schedule
  * @property {string} command
  * @property {string} [description]
+ * @property {Labels} [labels]
  * @property {boolean} captureStdout
  * @property {boolean} [keepStdout]
  * @property {boolean} captureStderr
@@ -729,6 +738,7 @@
  * @property {string} name
  * @property {string} node
  * @property {string} [host]
+ * @property {Labels} [labels]
  * @property {number} [delay]
  * @property {string} [delay_node]
  * @property {string} [on_node]
