@@ -7,9 +7,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// Rename gives the jobs of the set their present names, so that all names of a job are audited as one. A name stays if the
-// set has the present name too, because the two are then different jobs.
-func (s ScheduleSet) Rename(presentName func(job string) string) {
+// Renamed returns the set with the present names of its jobs, so that all names of a job are audited as one. A name stays if
+// the set has the present name too, because the two are then different jobs.
+func (s ScheduleSet) Renamed(presentName func(job string) string) ScheduleSet {
 	isInSet := make(map[string]bool)
 	for _, g := range s {
 		for _, job := range g.Jobs {
@@ -22,6 +22,7 @@ func (s ScheduleSet) Rename(presentName func(job string) string) {
 		}
 		return job
 	}
+	s = slices.Clone(s)
 	for i := range s {
 		g := &s[i]
 		g.Jobs = slices.Sorted(slices.Values(lists.Map(g.Jobs, rename)))
@@ -29,4 +30,5 @@ func (s ScheduleSet) Rename(presentName func(job string) string) {
 			g.After = strings.Join(lists.Map(strings.Split(g.After, "\n"), rename), "\n")
 		}
 	}
+	return s
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"encoding/json"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -52,16 +53,32 @@ func (s *Schedules) timeline(period audit.Period, isSingle bool) (_ *audit.Timel
 // setReader returns the schedule set with an ID, and whether it is known.
 type setReader = func(id string) (audit.ScheduleSet, bool)
 
-// withPresentNames renames the jobs in the sets that some loads refer to. The loads are newest first.
+// withPresentNames renames the jobs in the sets that some loads refer to. If a name has passed to a different job, the same
+// set means different jobs before and after that, so the function gives the loads of each period their own set IDs.
 func withPresentNames(read setReader, names core.Names, loads []audit.ConfigLoad) setReader {
-	firstLoaded := make(map[string]core.Time)
-	for _, l := range loads {
-		firstLoaded[l.SetID] = core.TimeOf(l.At)
+	var takeovers []core.Time
+	for _, naming := range names.All() {
+		takeovers = append(takeovers, naming.Taken)
 	}
+	slices.Sort(takeovers)
+
+	original := make(map[string]audit.ConfigLoad)
+	for i, l := range loads {
+		period, _ := slices.BinarySearch(takeovers, core.TimeOf(l.At)+1)
+		loads[i].SetID = fmt.Sprint(l.SetID, " ", period)
+		original[loads[i].SetID] = l
+	}
+	stored := make(map[string]audit.ScheduleSet)
 	return func(id string) (audit.ScheduleSet, bool) {
-		set, ok := read(id)
-		set.Rename(func(job string) string { return names.Present(job, firstLoaded[id]) })
-		return set, ok
+		l := original[id]
+		set, ok := stored[l.SetID]
+		if !ok {
+			if set, ok = read(l.SetID); !ok {
+				return nil, false
+			}
+			stored[l.SetID] = set
+		}
+		return set.Renamed(func(job string) string { return names.Present(job, core.TimeOf(l.At)) }), true
 	}
 }
 
