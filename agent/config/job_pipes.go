@@ -27,7 +27,7 @@ var (
 )
 
 // pipes decides whether the command gets pipefail. A command keeps the behaviour of its shell if the file has chosen one,
-// or is a crontab.
+// is a crontab, or if pipefail could change which commands run.
 func (b *jobBuilder) pipes() {
 	c := &b.job.Command
 	if c.Argv != nil {
@@ -40,7 +40,7 @@ func (b *jobBuilder) pipes() {
 	case mode == run.NoPipefail:
 	case disablesPipefail().MatchString(c.Line):
 		c.HasUncheckedPipe = true
-	case b.all.str("shell") == "" && !isCrontab:
+	case b.all.str("shell") == "" && !isCrontab && !branchesOnPipe(c.Line):
 		c.Pipefail = mode
 	default:
 		c.HasUncheckedPipe = !enablesPipefail().MatchString(c.Line)
@@ -54,11 +54,8 @@ func pipesOf(line string) (mode run.Pipefail, inOtherShell bool) {
 	if !mayHavePipe(line) {
 		return run.NoPipefail, false
 	}
-	if len(line) > maxParsedCommand {
-		return run.PipefailInScript, false
-	}
-	script, err := syntax.NewParser().Parse(strings.NewReader(line), "")
-	if err != nil {
+	script := parseScript(line)
+	if script == nil {
 		return run.PipefailInScript, false
 	}
 	unquoted := func(w *syntax.Word) string { return strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'`) }
@@ -73,6 +70,62 @@ func pipesOf(line string) (mode run.Pipefail, inOtherShell bool) {
 		mode = run.PipefailInPipeline
 	}
 	return mode, inOtherShell
+}
+
+// parseScript returns nil if a command line is invalid or too long.
+func parseScript(line string) *syntax.File {
+	if len(line) > maxParsedCommand {
+		return nil
+	}
+	script, err := syntax.NewParser().Parse(strings.NewReader(line), "")
+	if err != nil {
+		return nil
+	}
+	return script
+}
+
+// branchesOnPipe reports whether the exit code of a pipeline selects a branch of a command line. With pipefail, a reader
+// that exits early would make "if a | grep -q b" take the wrong branch, and the run would still succeed.
+func branchesOnPipe(line string) bool {
+	script := parseScript(line)
+	if script == nil {
+		return false
+	}
+	for n := range syntax.Preorder(script) {
+		if slices.ContainsFunc(conditionsOf(n), containsPipe) {
+			return true
+		}
+	}
+	return false
+}
+
+// conditionsOf returns the statements whose failure a node handles. The left side of && is not among them, because its
+// failure only ends the list.
+func conditionsOf(n syntax.Node) []*syntax.Stmt {
+	switch n := n.(type) {
+	case *syntax.IfClause:
+		return n.Cond
+	case *syntax.WhileClause:
+		return n.Cond
+	case *syntax.BinaryCmd:
+		if n.Op == syntax.OrStmt {
+			return []*syntax.Stmt{n.X}
+		}
+	case *syntax.Stmt:
+		if n.Negated {
+			return []*syntax.Stmt{n}
+		}
+	}
+	return nil
+}
+
+func containsPipe(s *syntax.Stmt) bool {
+	for n := range syntax.Preorder(s) {
+		if isPipe(n) {
+			return true
+		}
+	}
+	return false
 }
 
 func mayHavePipe(text string) bool {

@@ -26,3 +26,17 @@ func TestPipesOf(t *testing.T) {
 		}
 	}
 }
+
+func TestBranchesOnPipe(t *testing.T) {
+	for want, lines := range map[bool][]string{
+		true: {
+			"if a | grep -q b; then c; fi", "if a; then b; elif c | d; then e; fi", "until a | b; do c; done", "a | b || c",
+			"a | b && c || d", "! a | b",
+		},
+		false: {"a | b", "a | b && c", "if a; then b | c; fi", "a || b | c", "a | { grep b || [ $? = 1 ]; }", "a | while read x; do b; done"},
+	} {
+		for _, line := range lines {
+			assert.Equal(t, want, branchesOnPipe(line), "%q", line)
+		}
+	}
+}

@@ -34,11 +34,12 @@ func (j *Job) Argv() ([]string, run.Pipefail) {
 }
 
 // FailureRules returns the rules for a run that was started in the given mode. Without pipefail, standard error is the only
-// sign that an early part of a pipeline has failed, so that rule is then on by default.
+// sign that an early part of a pipeline has failed, so that rule is then on by default. The same holds for a job that
+// ignores its exit code.
 func (j *Job) FailureRules(mode run.Pipefail) FailsWhen {
 	rules := j.FailsWhen
 	lacksPipefail := j.Command.HasUncheckedPipe || j.Command.Pipefail != run.NoPipefail && mode == run.NoPipefail
-	if lacksPipefail && !j.StatesStderrRule {
+	if (lacksPipefail || !rules.NonzeroReturn) && !j.StatesStderrRule {
 		rules.ProducesStderr = true
 	}
 	return rules
