@@ -90,6 +90,8 @@ func (w *world) miss(job, reason string) *world {
 	return w
 }
 
+const releasedGrant = "the node that was about to start it lost contact with the majority"
+
 // lose records the run of a job as lost.
 func (w *world) lose(job string) *world {
 	r := &w.Shown[job].Runs[0]
@@ -287,6 +289,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 			w.run("replace", "a", 120, 1, 120, 0)
 		}},
 		{"no-catch-up", func(w *world) { w.erase("all").miss("all", "").fault(Stop, 50, 70, "a", "b", "c") }},
+		{"no-catch-up", func(w *world) { w.erase("all").miss("all", releasedGrant).fault(Stop, 50, 70, "a", "b", "c") }},
 		{"no-retry", func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1) }},
 		{"false-miss", func(w *world) { w.miss("tick", "no quorum") }},
 		{"false-miss", func(w *world) { w.miss("tick", "no agent was running").fault(Kill, 65, 75, "a", "b", "c") }},
@@ -371,6 +374,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"an end behind a cut":          func(w *world) { w.lose("tick").fault(Cut, 61.5, 66, "a").fault(Wipe, 65, 70, "a") },
 		"an end that was not shared":   func(w *world) { w.lose("tick").fault(Wipe, 62.5, 70, "a") },
 		"a record without the reserve": func(w *world) { delete(w.withoutReserve().Shown, "tick") },
+		"a released grant":             func(w *world) { w.erase("all").miss("all", releasedGrant).fault(Cut, 60.2, 75, "b") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },

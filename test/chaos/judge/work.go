@@ -115,6 +115,13 @@ func notRunOnNode(e *Evidence) Verdict {
 	return v
 }
 
+// isReleasedGrant reports whether a node has given up the grant of a firing, and a fault explains that. No firing is granted
+// twice, so such a firing is not caught up.
+func (e *Evidence) isReleasedGrant(m api.Missed) bool {
+	const releaseDelay = 5 * time.Second
+	return strings.Contains(m.Reason, "was about to start it") && e.hit(anyNode, m.Firing.Time, m.Firing.Add(releaseDelay), silences...)
+}
+
 // noCatchUp checks onMissed: run-all runs every firing that certainly has not run, and run-once a later one.
 func noCatchUp(e *Evidence) Verdict {
 	var v Verdict
@@ -123,7 +130,7 @@ func noCatchUp(e *Evidence) Verdict {
 			missed := e.missed(j, firing, node)
 			// After a wipe, too few nodes may know that the firing has not run.
 			mayHaveRun := slices.ContainsFunc(missed, uncertain) || e.wipedAfter(node, firing.Add(-e.Setup.Failover))
-			if mayHaveRun || e.mayBeSkipped(j, firing) {
+			if mayHaveRun || e.mayBeSkipped(j, firing) || slices.ContainsFunc(missed, e.isReleasedGrant) {
 				continue
 			}
 			v.Cases++
