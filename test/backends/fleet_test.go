@@ -112,7 +112,7 @@ func TestRemoveFreesTheWorkOfADeadNode(t *testing.T) {
 		testcluster.Eventually(t, "the step", func() error { return testcluster.Expect("starts", len(f.Entries().Of("step")), 1) })
 		awaitOutput(t, b, `"running": true`, "job", "show", "-format=json", "-cluster", "step")
 		a.Kill()
-		awaitOutput(t, b, "yacron2 cluster remove yacron-a", "status")
+		awaitOutput(t, b, "yacron2 cancel step -lost", "status")
 		awaitOutput(t, b, `"unreachable": true`, "job", "show", "-format=json", "-cluster", "step")
 		b.MustCommand("cluster", "remove", a.NodeName)
 		f.awaitRuns(t, "step", b)
