@@ -118,7 +118,6 @@ func TestSnippets(t *testing.T) {
 				case s.language == "crontab":
 					checkGroup(t, all[i:min(i+2, len(all))])
 				case s.language == "yaml":
-					s = s
 					checkGroup(t, []snippet{s, s.asHCL(t)})
 				case filepath.Base(page) == "configuration.md" && i > 0:
 					checkGroup(t, all[i-1:i+1])
