@@ -26,7 +26,7 @@ func HideSendmail() {
 func Sendmail(tb testing.TB) (mails func() string) {
 	tb.Helper()
 	program := filepath.Join(tb.TempDir(), "sendmail")
-	Must(tb, os.WriteFile(program, []byte("#!/bin/sh\ncat >>\"$0.mails\"\n"), 0o700)) //nolint:gosec // it must be executable
+	Must(tb, os.WriteFile(program, []byte("#!/bin/sh\ncat >>\"$0.mails\"\n"), 0o700))
 	tb.Setenv(sendmailVariable, program)
 	return func() string {
 		text, _ := os.ReadFile(program + ".mails") // absent before the first mail
