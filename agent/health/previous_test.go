@@ -11,6 +11,6 @@ import (
 func TestSelfReportLetsThePreviousReleasePlan(t *testing.T) {
 	data, err := json.Marshal(SelfReport{})
 	require.NoError(t, err)
-	assert.JSONEq(t, `{"planning":true}`, string(data))
+	assert.JSONEq(t, `{"planning":true,"upgraded":true}`, string(data))
 	assert.NoError(t, json.Unmarshal(data, new(SelfReport)))
 }

@@ -122,6 +122,8 @@ firings_missed_total{ODD,reason="doubt"} 1
 firings_missed_total{ODD,reason="late"} 2
 info{cluster_policy="EveryNode",ODD,schedule="@every \"x\""} 1
 info{cluster_policy="Leader",QUIET,schedule="@reboot"} 1
+labels{ODD} 1
+labels{QUIET} 1
 last_failure_timestamp_seconds{ODD} 1700000000.25
 last_run_duration_seconds{ODD} 1.5
 last_run_exit_code{ODD} -9
