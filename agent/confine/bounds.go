@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -26,6 +27,10 @@ func boundValue(v reflect.Value) {
 		v.Set(reflect.ValueOf(boundTime(v.Interface().(time.Time))))
 	case v.Type() == reflect.TypeFor[[]byte]():
 		v.SetLen(min(v.Len(), history.MaxAnnotationData))
+	case v.Type() == reflect.TypeFor[api.Labels](): // Its decoder fills an unexported field.
+		labels := v.Interface().(api.Labels).Map()
+		bound(&labels)
+		v.Set(reflect.ValueOf(api.LabelsOf(labels)))
 	case kind == reflect.String:
 		v.SetString(cut(v.String(), history.MaxText))
 	case kind == reflect.Pointer:

@@ -17,6 +17,14 @@ func checkBounded(t *testing.T, path string, v reflect.Value, apply func()) {
 	switch v.Interface().(type) {
 	case api.Instant, api.NullString:
 		decodesItself = false
+	case api.Labels:
+		var labels map[string]string
+		checkBounded(t, path, reflect.ValueOf(&labels).Elem(), func() {
+			v.Set(reflect.ValueOf(api.LabelsOf(labels)))
+			apply()
+			labels = v.Interface().(api.Labels).Map()
+		})
+		return
 	case time.Time:
 		for _, year := range []int{-1, 10_000} {
 			v.Set(reflect.ValueOf(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)))
