@@ -208,9 +208,11 @@ func (b *recordSet) dropMissed(run *Run) {
 }
 
 // refutes is like Missed.isDisprovedBy. In addition, a run refutes a record of several firings that ends in the future,
-// because such a record was written while the clocks were ahead.
+// because such a record was written while the clocks were ahead. A run from that time does not, or the result would depend
+// on when each node has received it.
 func (b *recordSet) refutes(run *Run, x *Missed) bool {
-	return x.isDisprovedBy(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
+	isAhead := b.now().Add(aheadLimit).Before
+	return x.isDisprovedBy(run) || x.has(run) && isAhead(x.Firing) && !isAhead(run.StartedAt)
 }
 
 // disproved reports whether a run, or the tombstone of a run, shows that a firing was not missed.
