@@ -300,10 +300,10 @@ func (w *world) mayBeLost(run core.Run) bool {
 // checkOverlap checks Forbid, Replace, the order of the rounds of a step, and the limits. A run does not count
 // if its holder is absent, or if the state that names it may be lost.
 func (w *world) checkOverlap(p *process, j *job) {
-	others := func(long Time, match func(*process) bool) (n int) {
+	others := func(long Time, livesInState bool, match func(*process) bool) (n int) {
 		for _, o := range w.processes {
 			stateLost := w.store == gossip && !w.rolling && (w.wiped != 0 || w.deaths > w.size/2) &&
-				w.fenced(o.Run, 0) && long < goneAfter
+				w.fenced(o.Run, 0) && livesInState
 			if o.result == 0 && match(o) && !stateLost && !w.absent(o.Run, o.holder, long) && !w.absent(p.Run, p.holder, long) {
 				n++
 			}
@@ -328,7 +328,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 		default:
 			counted = goneAfter
 		}
-		w.check(others(counted, excludes) == 0, "overlap", p.Run)
+		w.check(others(counted, true, excludes) == 0, "overlap", p.Run)
 	}
 	if slices.Contains(p.Uses, cpu) {
 		w.checkNodeLimit(p)
@@ -340,6 +340,6 @@ func (w *world) checkOverlap(p *process, j *job) {
 			unseen := o.plan.at <= w.fence[core.SlotsKey] && w.gone[o.holder] >= o.plan.at
 			return slices.Contains(o.Uses, limit) && !unseen
 		}
-		w.check(others(goneAfter, uses) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)
+		w.check(others(goneAfter, false, uses) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)
 	}
 }
