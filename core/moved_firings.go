@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // Movable is a Schedule whose firings an edit of "workingDay" or "except" can move to other days.
 type Movable interface {
 	// MovesSince returns how the firings of an old timetable have moved in this schedule. It returns nil if no firing can
@@ -8,9 +10,10 @@ type Movable interface {
 }
 
 // Moves returns the firings that an edit has moved across an instant. Under the old timetable, the firings up to decided
-// have been decided, and next is the first firing that has not. The firings in repeated are after the instant, but were
-// decided on their former days. The firings in passed are at or before the instant, but were not decided.
-type Moves func(decided, next, instant Time) (repeated, passed []Firings)
+// have been decided, and next is the first firing that has not. None of them has started since idleSince, unless that is 0.
+// The firings in repeated are after the instant, but have run on their former days. The firings in passed are at or before
+// the instant, but were not decided.
+type Moves func(idleSince, decided, next, instant Time) (repeated, passed []Firings)
 
 // Firings is a span of consecutive firings, with their number.
 type Firings struct {
@@ -47,7 +50,8 @@ func (p *planner) finishWithMovedFirings(moves Moves, upTo Time) {
 	}
 	edited = max(edited, s.Progress.Decided)
 
-	repeated, passed := moves(s.decidedBeforeNext(), s.Progress.Next, edited)
+	decided := s.decidedBeforeNext()
+	repeated, passed := moves(s.idleSince(decided), decided, s.Progress.Next, edited)
 	for _, firings := range passed {
 		p.recordFirings(firings.Span, firings.Count, missed(Moved))
 		if firings.First > max(s.Progress.Decided, s.Fence.UpTo, s.NeverStarted.last()) {
@@ -75,4 +79,12 @@ func (s *State) decidedBeforeNext() Time {
 		}
 	}
 	return decided
+}
+
+// idleSince returns the beginning of a period without starts that reaches the given time, or 0.
+func (s *State) idleSince(at Time) Time {
+	if i := slices.IndexFunc(s.NeverStarted, func(period Span) bool { return period.Has(at) }); i >= 0 {
+		return s.NeverStarted[i].First
+	}
+	return 0
 }

@@ -26,8 +26,12 @@ func (m movedHours) MovesSince(old Timetable) Moves {
 		}
 		return nil
 	}
-	return func(decided, _, instant Time) (repeated, passed []Firings) {
+	return func(idleSince, decided, _, instant Time) (repeated, passed []Firings) {
 		lastDecided := m.hours.Prev(decided-oldBy) + m.by
-		return between(instant, lastDecided), between(lastDecided, instant)
+		lastRun := lastDecided
+		if idleSince != 0 {
+			lastRun = m.hours.Prev(idleSince-1-oldBy) + m.by
+		}
+		return between(instant, lastRun), between(lastDecided, instant)
 	}
 }

@@ -19,8 +19,8 @@ func (f firings) MovesSince(old core.Timetable) core.Moves {
 		if known, ok := old.Schedule.(firings); ok {
 			before = known.Schedule
 		}
-		return func(decided, next, instant core.Time) ([]core.Firings, []core.Firings) {
-			position := schedule.Position{Schedule: before, Decided: decided.UTC(), Next: next.UTC()}
+		return func(idleSince, decided, next, instant core.Time) ([]core.Firings, []core.Firings) {
+			position := schedule.Position{Schedule: before, Decided: decided.UTC(), Next: next.UTC(), IdleSince: idleSince.UTC()}
 			repeated, passed := f.Schedule.Displaced(position, time.UnixMilli(int64(instant)), f.Location)
 			return lists.Map(repeated, firingsIn), lists.Map(passed, firingsIn)
 		}

@@ -11,6 +11,8 @@ type Position struct {
 	Schedule *Schedule
 	// All firings up to Decided have been decided. Next is the first firing that has not, or zero if there is none.
 	Decided, Next time.Time
+	// No firing from IdleSince to Decided has started. It is zero if the last firing may have started.
+	IdleSince time.Time
 }
 
 // Period is a run of consecutive firings.
@@ -27,8 +29,8 @@ const (
 )
 
 // Displaced returns the firings of s that an edit has moved across the given instant. The firings in repeated are after
-// the instant, but were decided on their former days. The firings in passed are at or before it, but were not decided.
-// A firing with several origins is displaced only if that applies to all of them.
+// the instant, but have run on their former days. The firings in passed are at or before it, but were not decided.
+// A firing with several origins is repeated if all were decided and one has run, and passed if none was decided.
 //
 // If s does not move its firings, the results include those on excepted dates, because a later edit may restore them.
 func (s *Schedule) Displaced(old Position, instant time.Time, loc *time.Location) (repeated, passed []Period) {
@@ -38,9 +40,53 @@ func (s *Schedule) Displaced(old Position, instant time.Time, loc *time.Location
 	isDecided := old.decidedOrigins(loc)
 	forward := func(p *Schedule, at time.Time) time.Time { return p.Next(at, loc) }
 	backward := func(p *Schedule, at time.Time) time.Time { return p.Prev(at.Add(-time.Second), loc) }
-	repeated = s.periodsWhile(instant, forward, isDecided, loc)
-	passed = s.periodsWhile(instant.Add(time.Second), backward, func(origin, t int64) bool { return !isDecided(origin, t) }, loc)
-	return repeated, passed
+	decided := s.firingsWhile(instant, forward, isDecided, loc)
+	hasRun := func(origin, _ int64) bool { return old.hasRun(origin, loc) }
+	ran := slices.DeleteFunc(decided, func(at time.Time) bool { return !s.hasOrigin(at, hasRun, loc) })
+	undecided := s.firingsWhile(instant.Add(time.Second), backward, func(origin, t int64) bool { return !isDecided(origin, t) }, loc)
+	return s.periodsOf(ran, loc), s.periodsOf(undecided, loc)
+}
+
+// hasRun reports whether a run may have been started for a decided origin. If several origins have coincided on an earlier
+// day, their run counts only for the first, so that a daily job resumes when its holidays are removed.
+func (p Position) hasRun(origin int64, loc *time.Location) bool {
+	earliestFiring := origin
+	if m := p.Schedule.move; m != nil && m.direction == PreviousWorkingDay {
+		earliestFiring = civilAt(0, loc)
+		if lastDay := dayOf(civilAt(p.Decided.Unix(), loc)); dayOf(origin) >= lastDay {
+			earliestFiring = lastDay*secondsPerDay + timeOfDay(origin)
+			if m.hasOriginOnDaysBetween(earliestFiring, origin) {
+				return false
+			}
+		}
+	}
+	return p.IdleSince.IsZero() || earliestFiring < civilAt(p.IdleSince.Unix(), loc)
+}
+
+// hasOriginOnDaysBetween reports whether a civil time, or the same time on a later day before end, is an origin.
+func (m *move) hasOriginOnDaysBetween(first, end int64) bool {
+	for at := first; at < end; at += secondsPerDay {
+		if m.unmoved.Next(time.Unix(at-1, 0), time.UTC).Unix() == at {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOrigin reports whether an origin of a firing passes a test.
+func (s *Schedule) hasOrigin(at time.Time, test originTest, loc *time.Location) bool {
+	return slices.ContainsFunc(s.specs(), func(p *spec) bool {
+		return firesAt(p, at.Unix(), loc) && p.hasOrigin(at.Unix(), test, loc)
+	})
+}
+
+func (p *spec) hasOrigin(t int64, test originTest, loc *time.Location) bool {
+	for origin := range p.origins(t, loc) {
+		if test(origin, t) {
+			return true
+		}
+	}
+	return false
 }
 
 // originTest is a condition for the civil time that is an origin of the firing at the instant t.
@@ -89,18 +135,12 @@ func (m *move) originDays(day int64) (first, last int64) {
 	return slices.Min(days), slices.Max(days)
 }
 
-// periodsWhile steps through the firings of each part of s, as long as all their origins pass a test.
-func (s *Schedule) periodsWhile(from time.Time, step func(*Schedule, time.Time) time.Time, test originTest, loc *time.Location) (periods []Period) {
+// firingsWhile steps through the firings of each part of s, as long as all their origins pass a test.
+func (s *Schedule) firingsWhile(from time.Time, step func(*Schedule, time.Time) time.Time, test originTest, loc *time.Location) (found []time.Time) {
 	specs := s.specs()
 	fails := func(p *spec, t int64) bool {
-		for origin := range p.origins(t, loc) {
-			if !test(origin, t) {
-				return true
-			}
-		}
-		return false
+		return p.hasOrigin(t, func(origin, t int64) bool { return !test(origin, t) }, loc)
 	}
-	var found []time.Time
 	for _, p := range specs {
 		part := &Schedule{firings: p}
 		for at := step(part, from); !at.IsZero() && !fails(p, at.Unix()) && len(found) < maxDisplaced; at = step(part, at) {
@@ -110,6 +150,11 @@ func (s *Schedule) periodsWhile(from time.Time, step func(*Schedule, time.Time) 
 			}
 		}
 	}
+	return found
+}
+
+// periodsOf sorts some firings of s, and joins neighbours if there are many.
+func (s *Schedule) periodsOf(found []time.Time, loc *time.Location) (periods []Period) {
 	slices.SortFunc(found, time.Time.Compare)
 	for _, at := range slices.CompactFunc(found, time.Time.Equal) {
 		if n := len(periods) - 1; n >= 0 && len(found) > maxSingle && s.Next(periods[n].Last, loc).Equal(at) {

@@ -155,18 +155,21 @@ func TestDisplacedMatchesNaiveReference(t *testing.T) {
 		}
 		old, edited := before.schedule(t, "0 "+field+" "+days.text), after.schedule(t, "0 "+field+" "+days.text)
 		now := around.Add(time.Duration(r.IntN(240)-120) * time.Hour)
-		position := Position{old, old.Prev(now, nil), old.Next(now, nil)}
+		position := Position{Schedule: old, Decided: old.Prev(now, nil), Next: old.Next(now, nil)}
 		if seed%2 == 0 {
 			position.Schedule = old.Plain()
 		}
 
 		hasDecided, hasOpen := map[time.Time]bool{}, map[time.Time]bool{}
+		hasRun, isTaken := map[time.Time]bool{}, map[time.Time]bool{}
 		for day := around.AddDate(0, -3, 0); day.Before(around.AddDate(0, 3, 0)); day = day.AddDate(0, 0, 1) {
 			oldDay, _ := before.dayFor(day)
 			newDay, _ := after.dayFor(day)
 			for _, hour := range hours {
 				if isDecided := !oldDay.Add(hour * time.Hour).After(position.Decided); days.match(day) && isDecided {
-					hasDecided[newDay.Add(hour*time.Hour)] = true
+					oldAt, newAt := oldDay.Add(hour*time.Hour), newDay.Add(hour*time.Hour)
+					isAbsorbed := isTaken[oldAt] && before.direction == PreviousWorkingDay
+					hasDecided[newAt], hasRun[newAt], isTaken[oldAt] = true, hasRun[newAt] || !isAbsorbed, true
 				} else if days.match(day) {
 					hasOpen[newDay.Add(hour*time.Hour)] = true
 				}
@@ -174,7 +177,7 @@ func TestDisplacedMatchesNaiveReference(t *testing.T) {
 		}
 		var wantRepeated, wantPassed []time.Time
 		for at := range hasDecided {
-			if at.After(now) && !hasOpen[at] {
+			if at.After(now) && !hasOpen[at] && hasRun[at] {
 				wantRepeated = append(wantRepeated, at)
 			}
 		}
@@ -195,9 +198,32 @@ func TestDisplacedJoinsManyFirings(t *testing.T) {
 	friday := time.Date(2027, time.May, 28, 0, 0, 0, 0, time.UTC)
 	old := office{direction: PreviousWorkingDay}.schedule(t, "* * 29 * *")
 	now := friday.Add(2 * time.Hour)
-	repeated, passed := old.OnWorkingDays("").Displaced(Position{old, now, old.Next(now, nil)}, now, nil)
+	repeated, passed := old.OnWorkingDays("").Displaced(Position{Schedule: old, Decided: now, Next: old.Next(now, nil)}, now, nil)
 	assert.Equal(t, []Period{{friday.AddDate(0, 0, 1), now.AddDate(0, 0, 1), 121}}, repeated, "repeated firings")
 	assert.Empty(t, passed, "passed firings")
+}
+
+func TestFiringThatHasNotRunIsNotRepeated(t *testing.T) {
+	tuesday := time.Date(2027, time.January, 5, 0, 0, 0, 0, time.UTC)
+	firing, now := tuesday.Add(9*time.Hour), tuesday.Add(12*time.Hour)
+
+	t.Run("the holidays of a daily job are removed", func(t *testing.T) {
+		holidays := map[time.Time]bool{tuesday.AddDate(0, 0, 1): true, tuesday.AddDate(0, 0, 2): true}
+		old := office{PreviousWorkingDay, holidays}.schedule(t, "0 9 * * mon-fri")
+		edited := office{direction: PreviousWorkingDay}.schedule(t, "0 9 * * mon-fri")
+		repeated, _ := edited.Displaced(Position{Schedule: old, Decided: firing, Next: old.Next(now, nil)}, now, nil)
+		assert.Empty(t, repeated, "repeated firings")
+	})
+	t.Run("the firing was skipped", func(t *testing.T) {
+		old := office{direction: NextWorkingDay}.schedule(t, "0 9 5 * *")
+		edited := office{NextWorkingDay, map[time.Time]bool{tuesday: true}}.schedule(t, "0 9 5 * *")
+		position := Position{Schedule: old, Decided: firing, Next: old.Next(now, nil)}
+		repeated, _ := edited.Displaced(position, now, nil)
+		assert.Len(t, repeated, 1, "repeated firings after a run")
+		position.IdleSince = firing
+		repeated, _ = edited.Displaced(position, now, nil)
+		assert.Empty(t, repeated, "repeated firings without a run")
+	})
 }
 
 func TestUpcomingNamesTheOrigin(t *testing.T) {
