@@ -126,3 +126,11 @@ func TestLabelsAreNotSentToThePreviousVersion(t *testing.T) {
 		assert.Contains(t, got.err, "cannot select jobs by labels", name)
 	}
 }
+
+func TestStatusOfABlockedStepShowsItsCause(t *testing.T) {
+	env := runningAgent(t, "jobs:\n- {name: export, schedule: manual, command: exit 3}\n- {name: summary, after: export, command: echo}\n"+
+		"- {name: other, schedule: manual, command: echo}\n")
+	run(t, env, "chain", "run", "-wait", "export").requireCode(t, exitFailed)
+	run(t, env, "status", "summary").expect(t, exitFailed, []string{"export", "failing"}, nil)
+	run(t, env, "status", "other").requireCode(t, exitOK)
+}

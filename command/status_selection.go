@@ -18,7 +18,8 @@ func (c *command) narrowStatus(ctx context.Context, s *overall, overview *api.Ov
 	}
 	isOther := func(j api.Job) bool { return !c.selects(j) }
 	s.selected = slices.DeleteFunc(jobs, isOther)
-	overview.Notable = slices.DeleteFunc(overview.Notable, isOther)
+	causes := blockingJobs(slices.DeleteFunc(slices.Clone(overview.Notable), isOther))
+	overview.Notable = slices.DeleteFunc(overview.Notable, func(j api.Job) bool { return isOther(j) && !causes[j.Name] })
 	overview.Jobs, overview.Running = len(s.selected), 0
 	for _, job := range s.selected {
 		if job.Running {
@@ -34,4 +35,17 @@ func (c *command) narrowStatus(ctx context.Context, s *overall, overview *api.Ov
 	s.Planned = slices.DeleteFunc(s.Planned, func(p api.PlannedPeriod) bool { return coversNone(p.Job+p.Match, p.Labels) })
 	s.RemovedRuns = slices.DeleteFunc(s.RemovedRuns, func(r api.RemovedRun) bool { return !c.selectsRemoved(r) })
 	return nil
+}
+
+// blockingJobs returns the names of the jobs whose problems block some steps. A blocked step has no problem of its own.
+func blockingJobs(steps []api.Job) map[string]bool {
+	names := make(map[string]bool)
+	for i := range steps {
+		for _, condition := range healthOf(&steps[i]).Conditions {
+			if condition.Kind == api.ConditionBlocked {
+				names[condition.BlockedBy] = true
+			}
+		}
+	}
+	return names
 }
