@@ -8,10 +8,10 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// This file finds the pauses, silences and problems that end when a plan removes the name of a job.
+// This file finds the pauses, silences and problems that end when a plan removes the name or a label of a job.
 
 // jobMarks are the pauses, silences and problems of a job.
 type jobMarks struct {
@@ -21,7 +21,7 @@ type jobMarks struct {
 	Problems []string            `json:"problems,omitempty"` // the kinds of the conditions
 }
 
-// addEnds asks the agent about the jobs that a plan removes. It records what ends with them, and warns of their runs.
+// addEnds asks the agent about the jobs that a plan removes or relabels. It records what ends with them, and warns of their runs.
 func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions, next []config.Definition) {
 	vanishing := vanishingJobs(p, current, next)
 	if len(vanishing) == 0 {
@@ -38,7 +38,11 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 	}
 
 	planned := c.laterPeriods(ctx)
-	added := p.namesWith(actionAdd)
+	nextJobs := make(map[string]*jobspec.Job, len(next))
+	for _, d := range next {
+		nextJobs[d.Job.Name] = d.Job
+	}
+	added := each(p.namesWith(actionAdd), func(name string) *jobspec.Job { return nextJobs[name] })
 	var running []string
 	for _, j := range jobs {
 		change := vanishing[j.Name]
@@ -46,17 +50,18 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 			continue
 		}
 		marks := marksOf(&j, silences, planned)
-		if change.RenamedTo != "" {
-			change.Keeps = marks
-			continue
-		}
-		if change.Action == actionRemove {
-			change.Ends = marks.lostTo(added)
-		} else {
-			change.Ends = marks.lostTo([]string{j.Name})
-		}
-		if j.Running && change.Action == actionRemove {
-			running = append(running, j.Name)
+		switch {
+		case change.RenamedTo != "":
+			change.Keeps, change.Ends = marks.splitByLabels(nextJobs[change.RenamedTo].Labels)
+		case change.Action == actionRemove:
+			change.Ends = marks.lostTo(added...)
+			if j.Running {
+				running = append(running, j.Name)
+			}
+		case change.Unless != "": // A different crontab entry has taken the name.
+			change.Ends = marks.lostTo(nextJobs[j.Name])
+		default:
+			_, change.Ends = marks.splitByLabels(nextJobs[j.Name].Labels)
 		}
 	}
 	if len(running) > 0 {
@@ -64,7 +69,7 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 	}
 }
 
-// vanishingJobs returns the changes that remove the name of a job, by name. A crontab entry is named
+// vanishingJobs returns the changes that remove the name of a job, or edit its labels, by name. A crontab entry is named
 // after its line number, and its marks follow its command, so an entry vanishes if its file no longer contains the command.
 func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
 	crontabs := make(map[string]map[string]bool) // the commands in each file
@@ -87,13 +92,14 @@ func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) 
 			continue
 		}
 		commands, isEntry := crontabs[crontabOf(d.Name)]
+		isRelabelled := slices.ContainsFunc(change.Keys, func(k keyChange) bool { return strings.HasPrefix(k.Key, "labels") })
 		switch {
 		case change.RenamedTo != "":
 		case isEntry && commands[valueOf(d, "command")]:
 			continue
 		case isEntry:
 			change.Unless = "an edited line succeeds this crontab entry"
-		case change.Action != actionRemove:
+		case change.Action != actionRemove && !isRelabelled:
 			continue
 		}
 		vanishing[d.Name] = change
@@ -148,14 +154,26 @@ func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jo
 
 // lostTo returns the marks that a job loses if one of the added jobs replaces it. A pattern stays in force, so its
 // pause or silence is only lost if an added job does not match.
-func (m jobMarks) lostTo(added []string) jobMarks {
-	stays := func(pattern string) bool {
-		escapes := func(name string) bool { return !history.Match(pattern, name) }
+func (m jobMarks) lostTo(added ...*jobspec.Job) jobMarks {
+	return m.without(func(pattern string, labels api.Labels) bool {
+		escapes := func(j *jobspec.Job) bool { return !targetOf(pattern, labels).Matches(j.Name, j.Labels) }
 		return strings.Contains(pattern, "*") && !slices.ContainsFunc(added, escapes)
-	}
-	m.Pauses = slices.DeleteFunc(m.Pauses, func(p api.Pause) bool { return stays(p.Match) })
-	m.Silences = slices.DeleteFunc(m.Silences, func(s api.Silence) bool { return stays(s.Match) })
-	m.Planned = slices.DeleteFunc(m.Planned, func(p api.PlannedPeriod) bool { return stays(p.Match) })
+	})
+}
+
+// splitByLabels returns the marks that a job keeps and loses when it gets the given labels.
+func (m jobMarks) splitByLabels(next map[string]string) (kept, lost jobMarks) {
+	stays := func(_ string, labels api.Labels) bool { return targetOf("*", labels).Matches("", next) }
+	lost = m.without(stays)
+	lost.Problems = nil
+	return m.without(func(pattern string, labels api.Labels) bool { return !stays(pattern, labels) }), lost
+}
+
+// without removes the pauses and silences whose patterns and labels pass a test.
+func (m jobMarks) without(test func(pattern string, labels api.Labels) bool) jobMarks {
+	m.Pauses = slices.DeleteFunc(slices.Clone(m.Pauses), func(p api.Pause) bool { return test(p.Match, p.Labels) })
+	m.Silences = slices.DeleteFunc(slices.Clone(m.Silences), func(s api.Silence) bool { return test(s.Match, s.Labels) })
+	m.Planned = slices.DeleteFunc(slices.Clone(m.Planned), func(p api.PlannedPeriod) bool { return test(p.Match, p.Labels) })
 	return m
 }
 

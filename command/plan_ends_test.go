@@ -75,6 +75,17 @@ func TestPlanListsWhatRenamedFromKeeps(t *testing.T) {
 	assert.NotContains(t, r.out, "ENDS", "the plan that removes the key")
 }
 
+func TestPlanListsThePauseThatANewLabelEnds(t *testing.T) {
+	labelled := func(labels string) string {
+		return strings.Replace(warmJob, "warm", "warm, labels: {"+labels+"}", 1)
+	}
+	env := agentIn(t, jobsDir(t, labelled("team: billing")+apiWithTokens))
+	run(t, env, "pause", "-label", "team=billing").requireCode(t, exitOK)
+
+	assert.Contains(t, run(t, env, "plan", jobsDir(t, labelled("team: payments"))).out, "ENDS its pause", "the plan that changes the label")
+	assert.NotContains(t, run(t, env, "plan", jobsDir(t, labelled("team: billing, urgency: page"))).out, "ENDS", "the plan that adds a label")
+}
+
 func TestPlanSuggestsRenamedFrom(t *testing.T) {
 	const keys = ", command: x, schedule: 'H 3 1 1 * 2098', environment: {A: b}}\n"
 	env := runningAgent(t, "jobs:\n- {name: warm"+keys)
