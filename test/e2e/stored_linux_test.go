@@ -90,7 +90,11 @@ func newInheritance(t *testing.T, names ...string) *inheritance {
 	for _, job := range frozenJobs {
 		h.do("job", "pause", "-cluster", job)
 	}
-	h.do("job", "pause", "-note", "only here", "local")
+	pauseHere := []string{"job", "pause", "-note", "only here", "local"}
+	if len(h.Nodes) > 1 { // a single agent has the name of its host instead
+		pauseHere = append(pauseHere, "-node", h.first.NodeName)
+	}
+	h.do(pauseHere...)
 	remove(t, hold)
 	h.do("job", "run", "long")
 	h.awaitAttempt("long", time.Time{}, 1)
