@@ -41,11 +41,11 @@ jobs:
 	})
 	expect("", "", "onProblem node-a true")
 	expect("", "node-c", "onProblem node-c false")
-	expect("placed", "", "onFailure node-c false", "onLate node-a true")
-	expect("each", "", "onFailure node-b true", "onFailure node-c false")
+	expect("placed", "", "onFailure node-c false", "onLate node-a true", "onProblem node-a true")
+	expect("each", "", "onFailure node-b true", "onFailure node-c false", "onProblem node-a true")
 
 	testutil.Must(t, agents[2].Stop(t.Context()))
-	if answers := expect("each", "", "onFailure node-b true"); answers[0].Untested == "" {
+	if answers := expect("each", "", "onFailure node-b true", "onProblem node-a true"); answers[0].Untested == "" {
 		t.Error("the answer does not name the node that was left out")
 	}
 	if _, err := asked.client.TestReports(t.Context(), "placed"); api.StatusOf(err) != http.StatusServiceUnavailable {
