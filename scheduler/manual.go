@@ -57,7 +57,7 @@ type NotStartedError struct {
 	Reason string
 	// Code is CodeRunning if the concurrency policy prevents the start, and election.CodeExcluded if this
 	// node may not run the job. It is CodeUnsettled if the request was not confirmed but may have been stored.
-	// In all other cases it is empty.
+	// In all other cases the scheduler leaves it empty.
 	Code string
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -48,7 +49,7 @@ func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*jobspec.Jo
 		}
 		asked[owner] = true
 		if refuses, _ := h.refusesStarts(ctx, owner); refuses { // The start itself reports a node that does not answer.
-			return &scheduler.NotStartedError{Reason: fmt.Sprintf(
+			return &scheduler.NotStartedError{Code: api.StartRefused, Reason: fmt.Sprintf(
 				"node %s runs %s, and does not accept starts from other nodes (web.remoteStart): start the chain on that node", owner, job.Name)}
 		}
 	}

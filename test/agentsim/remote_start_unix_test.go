@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // playRemoteStart runs a script with a function that starts a job on a confined worker through a voter. The worker has no
@@ -45,5 +48,23 @@ func TestUnansweredStartSaysThatItMayRun(t *testing.T) {
 		sleep(3 * time.Second)
 		defer p.unplug(p.workers[0])()
 		assert.ErrorContains(p.t, <-result, "may still carry out the request")
+	})
+}
+
+func TestRefusedRoundHasTheCodeOfARefusedStart(t *testing.T) {
+	join := object{"name": "join", "after": []string{"left", "right"}, "command": "0", "nodes": []string{poolTag}}
+	jobs := []object{poolJob("left", notDue), poolJob("right", notDue), join}
+	equip := func(n *node) {
+		n.write("jobs.yaml", object{"jobs": jobs})
+		if n.worker {
+			n.write("web.yaml", object{"web": object{"listen": []string{}, "remoteStart": false,
+				"tokens": []object{{"name": "admin", "scope": "admin", "value": token}}}})
+		}
+	}
+	playPoolWith(t, 1, equip, func(p *pool) {
+		var start api.Start
+		require.NoError(p.t, p.voters[0].running.call(http.MethodPost, "/jobs/left/chain/start", nil, &start))
+		assert.Contains(p.t, start.Reason, "start the chain on that node", "reason for refusing the round")
+		assert.Equal(p.t, api.StartRefused, start.Code, "code of the refusal")
 	})
 }
