@@ -13,7 +13,11 @@ func (a *Agent) loadNext(s config.Sources) (*config.Config, config.Diagnostics) 
 	if diags.HasErrors() {
 		return cfg, diags
 	}
-	if errs := a.checkNewRenames(cfg); len(errs) > 0 {
+	errs := a.checkNewRenames(cfg)
+	if s.Trial {
+		errs = append(errs, renamesDuringUpgrade(cfg.Jobs, a.isNewRename, a.previousMembers())...)
+	}
+	if len(errs) > 0 {
 		return nil, append(diags, errs...)
 	}
 	return cfg, diags
