@@ -9,8 +9,9 @@
 /** @import {Condition} from '../api/types.js' */
 import { isStuck, needsAction, summarise } from '../chains/chain-summary.js';
 import { drawDayLine } from './day-timeline.js';
-import { button, h, replace, setAttribute, setText } from '../lib/dom.js';
+import { button, h, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import { count } from '../lib/format.js';
+import { hasLabel } from '../lib/labels.js';
 import { OutputSearch } from './output-search.js';
 import { anyPause, condition, healths, isBlocked, isSilenced, missingHost, problemsOf } from '../health/job-health.js';
 import { byHost, orders, sorted } from './job-order.js';
@@ -26,7 +27,7 @@ import { disagreement, foldedJobs, hasProblem, headline, nodesToCheck, silencedN
 import { foldGroups, hostsWithOtherErrors } from '../health/job-groups.js';
 import { split } from '../api/qualified-names.js';
 
-/** @typedef {{text: string, show: string, node: string, sort: string}} Query */
+/** @typedef {{text: string, show: string, node: string, label: string, sort: string}} Query */
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow|HostsRow|ChainRow} Row */
 /** A job, a group of hosts, or a chain in the state of its most urgent step. @typedef {Folded & {chain?: ChainSummary}} Listed */
 /** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
@@ -70,7 +71,7 @@ const shortChain = 8;
 
 export class JobList extends HTMLElement {
   /** @type {Query} */
-  query = { text: '', show: 'all', node: '', sort: '' };
+  query = { text: '', show: 'all', node: '', label: '', sort: '' };
   /** The jobs that are shown, in order. @type {Entry[]} */
   shown = [];
   chosen = '';
@@ -110,6 +111,7 @@ export class JobList extends HTMLElement {
     'data-testid': 'node-select',
     onchange: () => this.set({ node: this.#node.value }),
   });
+  #label = h('select', { 'aria-label': 'Label', onchange: () => this.set({ label: this.#label.value }) });
   #sort = h(
     'select',
     { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
@@ -139,6 +141,7 @@ export class JobList extends HTMLElement {
         this.#filter,
         h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows),
         this.#node,
+        this.#label,
         this.#sort,
         h('span', { class: 'acts' }, this.#tail, this.#mitigate),
       ),
@@ -181,8 +184,8 @@ export class JobList extends HTMLElement {
   set(query) {
     Object.assign(this.query, query);
     const search = new URLSearchParams();
-    const { text: q, show, node, sort } = this.query;
-    for (const [key, value] of Object.entries({ q, show: show === 'all' ? '' : show, node, sort })) {
+    const { text: q, show, node, label, sort } = this.query;
+    for (const [key, value] of Object.entries({ q, show: show === 'all' ? '' : show, node, label, sort })) {
       if (value) {
         search.set(key, value);
       }
@@ -244,6 +247,7 @@ export class JobList extends HTMLElement {
       text: search.get('q') ?? '',
       show: Object.hasOwn(shows, show) ? show : 'all',
       node: search.get('node') ?? '',
+      label: search.get('label') ?? '',
       sort: Object.hasOwn(orders, sort) ? sort : '',
     };
     this.#sort.value = this.query.sort;
@@ -291,8 +295,8 @@ export class JobList extends HTMLElement {
   }
 
   #isUnfiltered() {
-    const { text, show, node } = this.query;
-    return text.trim() === '' && show === 'all' && node === '';
+    const { text, show, node, label } = this.query;
+    return text.trim() === '' && show === 'all' && node === '' && label === '';
   }
 
   /**
@@ -316,10 +320,11 @@ export class JobList extends HTMLElement {
 
   /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Listed[]} */
   #matching() {
-    const { text, show, node, sort } = this.query;
+    const { text, show, node, label, sort } = this.query;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
     const [, inState] = shows[show];
-    const selects = (/** @type {Entry} */ entry) => inState(entry) && words.every((word) => entry.text.includes(word));
+    const selects = (/** @type {Entry} */ entry) =>
+      inState(entry) && hasLabel(entry.job, label) && words.every((word) => entry.text.includes(word));
     const entries = store.list().filter(selects);
     if (node) {
       return sorted(
@@ -425,8 +430,8 @@ export class JobList extends HTMLElement {
    */
   #nodeItems(group, tall, low) {
     const troubled = group === 'silenced' ? silencedNodes() : nodesToCheck();
-    const { text, show, node } = this.query;
-    const nodes = show === 'all' && !text ? troubled.filter(({ name }) => !node || name === node) : [];
+    const { text, show, node, label } = this.query;
+    const nodes = show === 'all' && !text && !label ? troubled.filter(({ name }) => !node || name === node) : [];
     /** @type {Omit<Item, 'top'>[]} */
     const items = nodes
       .slice(0, listedNodes)
@@ -552,7 +557,17 @@ export class JobList extends HTMLElement {
     }
     this.#node.hidden = names.length < 2;
     this.#node.value = this.query.node;
+    this.#drawLabels();
     this.#tail.hidden = this.#mitigate.hidden = !list.some((entry) => entry.failing);
+  }
+
+  /** Offers the labels of all jobs. The URL can also name a label that no job has. */
+  #drawLabels() {
+    const { label } = this.query;
+    const labels = label === '' || store.labels.includes(label) ? store.labels : [...store.labels, label];
+    redraw(this.#label, labels, () => ['', ...labels].map((value) => h('option', { value }, value || 'Any label')));
+    this.#label.hidden = labels.length === 0;
+    this.#label.value = label;
   }
 
   #requestDraw() {

@@ -35,6 +35,7 @@ import {
   sentence,
   starter,
 } from '../health/status-text.js';
+import { labelPairs } from '../lib/name-patterns.js';
 import { linkTo } from '../routing/deep-links.js';
 import { mark } from '../health/status-icons.js';
 import { MonthPlot } from './month-plot.js';
@@ -70,6 +71,8 @@ export class JobPage extends HTMLElement {
   section = 'output';
   #recent = new Resource({ ask: api.runs, changed: () => this.#draw(), isShown: () => !this.hidden });
   #subject = new Resource({ ask: () => this.#loadSubject(), changed: () => this.#draw(), isShown: () => !this.hidden });
+  /** The list of jobs does not contain their routes. */
+  #details = new Resource({ ask: api.job, changed: () => this.#draw(), isShown: () => !this.hidden });
 
   #where = h('span', {}, isolated(''));
   #sign = h('span', { class: 'sign' });
@@ -165,6 +168,7 @@ export class JobPage extends HTMLElement {
     [this.job, this.run, this.section] = [job, run, section];
     if (job === '') {
       this.#recent.update('');
+      this.#details.update('');
       this.#subject.update('');
       this.#views.output.setAttribute('job', '');
       return;
@@ -238,6 +242,7 @@ export class JobPage extends HTMLElement {
       view.setAttribute('job', this.job);
     }
     this.#recent.update(there ? this.job : '');
+    this.#details.update(there ? this.job : '');
     this.#subject.update(readable ? JSON.stringify([this.job, this.run]) : '');
     if (!readable || this.section !== 'output') {
       this.#views.output.setAttribute('job', '');
@@ -346,10 +351,11 @@ export class JobPage extends HTMLElement {
     this.#buttons.draw(entry, this.offers());
     const awaited = job.awaiting && this.#subject.answer?.awaited;
     redraw(this.#values, [awaited], () => (awaited ? approvalFacts(job, awaited) : []));
-    const notice = this.#recent.notice('the recent runs') || this.#subject.notice('the run');
+    const notice =
+      this.#recent.notice('the recent runs') || this.#subject.notice('the run') || this.#details.notice('the route');
     redraw(this.#notices, notice, () => [warning(notice)]);
     redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
-    const facts = [...runFacts(run, job), ...jobFacts(entry)];
+    const facts = [...runFacts(run, job), ...jobFacts(entry, this.#details.answer?.route)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
     // Replacing an element while it is pressed would lose the click.
@@ -490,8 +496,8 @@ function runFacts(run, job) {
   return list;
 }
 
-/** @param {Entry} entry */
-function jobFacts(entry) {
+/** @param {Entry} entry @param {string} [route] '' if no route selects the job */
+function jobFacts(entry, route) {
   const { job } = entry;
 
   /** @type {Fact[]} */
@@ -512,6 +518,8 @@ function jobFacts(entry) {
     Waiting: owed,
     Nodes: job.nodes?.join(', '),
     Limits: job.uses?.join(', '),
+    Labels: labelPairs(job).join('\n'),
+    Route: route === '' ? 'none, so onProblem.report gets its problems' : route,
   })) {
     if (value) {
       list.push([name, value, '']);

@@ -17,7 +17,7 @@ import { store } from '../state/store.js';
 
 /** @returns {Filter[]} */
 export const recordFilters = () => [
-  ['status', 'Result', ['failure,missed,lost', ...statuses]],
+  ['status', 'Result', ['failure,missed,lost', ...statuses], (choice) => choice.replaceAll(',', ', ')],
   ['node', 'Node', store.nodes],
   ['trigger', 'Trigger', Object.keys(triggers)],
   ['from', 'From', 'datetime-local'],

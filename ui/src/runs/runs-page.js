@@ -27,6 +27,8 @@ const periods = [
 
 const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longest', 'Duration'];
 
+const choices = () => JSON.stringify([store.nodes, store.labels]);
+
 class RunsPage extends HTMLElement {
   #filters = new Filters();
   #runs = new PagedList(this.#filters, ['Job', ...recordHeads], pageOfRuns);
@@ -38,8 +40,8 @@ class RunsPage extends HTMLElement {
     tab('summary', 'Summary by job', this.#totals.table),
   ];
   #periods = periods.map(([label, period]) => button(label, () => this.#filters.set(period()), { class: 'show' }));
-  /** The nodes that the filter offers. */
-  #nodes = '';
+  /** The nodes and labels that the filters offer. */
+  #offered = '';
   #missing = '';
 
   connectedCallback() {
@@ -61,7 +63,7 @@ class RunsPage extends HTMLElement {
     const invalidate = () => [this.#runs, this.#totals].forEach((list) => list.invalidate());
     store.on('events', invalidate);
     store.on('tick', () => {
-      if (this.#nodes !== store.nodes.join()) {
+      if (this.#offered !== choices()) {
         this.#show();
       }
       if (this.#missing !== missingHostsNote()) {
@@ -78,8 +80,12 @@ class RunsPage extends HTMLElement {
       return;
     }
     const current = this.#tabs.find(({ id }) => id === wanted)?.id ?? 'all';
-    this.#nodes = store.nodes.join();
-    this.#filters.show(runsAddress(current), [['job', 'Job or pattern', 'search'], ...recordFilters()]);
+    this.#offered = choices();
+    this.#filters.show(runsAddress(current), [
+      ['job', 'Job or pattern', 'search'],
+      ['label', 'Label', store.labels],
+      ...recordFilters(),
+    ]);
 
     const filters = filtersOf(this.#filters.query);
     for (const { id, link, section } of this.#tabs) {

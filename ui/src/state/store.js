@@ -5,6 +5,7 @@
 import * as api from '../api/client.js';
 import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from '../health/job-health.js';
 import { isKnown } from '../api/qualified-names.js';
+import { distinctLabels } from '../lib/labels.js';
 import { allows } from '../lib/name-patterns.js';
 import { onPref, pref } from './preferences.js';
 
@@ -115,6 +116,8 @@ class Store {
   #listeners = new Map();
   /** @type {string[]|null} */
   #nodes = null;
+  /** @type {string[]|null} */
+  #labels = null;
   /** Whether a proxy has redirected the last request that was refused. */
   #redirected = false;
   #offset = 0;
@@ -170,7 +173,7 @@ class Store {
    */
   #emit(topic, changed = null) {
     if (topic === 'jobs' || topic === 'cluster') {
-      this.#nodes = null;
+      this.#nodes = this.#labels = null;
     }
     for (const listener of this.#listeners.get(topic) ?? []) {
       listener(changed);
@@ -274,6 +277,13 @@ class Store {
     ]
       .filter(Boolean)
       .sort());
+  }
+
+  /** The labels of all loaded jobs in the form KEY=VALUE, sorted. They are cached like the nodes. */
+  get labels() {
+    return (this.#labels ??= distinctLabels(
+      [...this.list(), ...[...this.groups.values()].map(({ sample }) => sample)].map(({ job }) => job),
+    ));
   }
 
   /** Whether the data is out of date. */

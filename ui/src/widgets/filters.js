@@ -3,7 +3,10 @@
 
 import { button, h, redraw } from '../lib/dom.js';
 
-/** @typedef {[name: string, label: string, kind: 'search'|'datetime-local'|string[]]} Filter kind: an input type, or the choices */
+/**
+ * kind is an input type, or the choices. wording returns the text of a choice, which is the choice itself by default.
+ * @typedef {[name: string, label: string, kind: 'search'|'datetime-local'|string[], wording?: (choice: string) => string]} Filter
+ */
 
 /** An instant as the value of a datetime-local input. @param {string} instant */
 function localInput(instant) {
@@ -43,6 +46,8 @@ export class Filters {
       if (input instanceof HTMLSelectElement && ![...input.options].some((option) => option.value === value)) {
         input.add(h('option', { value }, value));
       }
+      // A field without choices is of no use.
+      input.parentElement?.toggleAttribute('hidden', input instanceof HTMLSelectElement && input.length === 1);
       // Setting the value of a field would interrupt typing.
       if (input.value !== value && (moved || input !== document.activeElement)) {
         input.value = value;
@@ -59,20 +64,17 @@ export class Filters {
   }
 
   /** @param {Filter} filter */
-  #field([name, label, kind]) {
+  #field([name, label, kind, wording = String]) {
     const timed = kind === 'datetime-local';
     const input =
       typeof kind === 'string'
         ? h('input', { type: kind, spellcheck: 'false' })
-        : h(
-            'select',
-            {},
-            ...['', ...kind].map((choice) => h('option', { value: choice }, choice.replaceAll(',', ', ') || 'any')),
-          );
+        : h('select', {}, ...['', ...kind].map((choice) => h('option', { value: choice }, wording(choice) || 'any')));
     input.name = name;
-    input.addEventListener('change', () =>
-      this.set({ [name]: timed && input.value ? new Date(input.value).toISOString() : input.value.trim() }),
-    );
+    input.addEventListener('change', () => {
+      const value = kind === 'search' ? input.value.trim() : input.value;
+      this.set({ [name]: timed && value ? new Date(value).toISOString() : value });
+    });
     return h('label', {}, label, input);
   }
 }
