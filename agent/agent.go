@@ -115,17 +115,23 @@ func New(opts Options) (*Agent, error) {
 		base: b, seen: seen, leftover: left, formerPeers: peers, previous: previous, dataDirIsOptional: optional,
 		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1), peersLost: make(chan struct{}, 1),
 	}
-	if err = a.wire(cfg); err == nil {
-		if errs := a.checkNewRenames(cfg); len(errs) > 0 {
-			err = errs
-		}
-	}
-	if err != nil {
+	if err := a.wireAndCheck(cfg); err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
 	}
 	a.installFirst(cfg, append(diags, a.dataDirDiagnostics(cfg)...))
 	return a, nil
+}
+
+// wireAndCheck is wire, followed by the checks of the first configuration that need the history.
+func (a *Agent) wireAndCheck(cfg *config.Config) error {
+	if err := a.wire(cfg); err != nil {
+		return err
+	}
+	if errs := a.checkNewRenames(cfg); len(errs) > 0 {
+		return errs
+	}
+	return nil
 }
 
 // installFirst puts the first configuration into effect. Any errors in diags concern only the applied jobs.

@@ -71,14 +71,14 @@ func withPresentNames(read setReader, names core.Names, loads []audit.ConfigLoad
 	stored := make(map[string]audit.ScheduleSet)
 	return func(id string) (audit.ScheduleSet, bool) {
 		l := original[id]
-		set, ok := stored[l.SetID]
-		if !ok {
-			if set, ok = read(l.SetID); !ok {
+		if _, wasRead := stored[l.SetID]; !wasRead {
+			set, ok := read(l.SetID)
+			if !ok {
 				return nil, false
 			}
 			stored[l.SetID] = set
 		}
-		return set.Renamed(func(job string) string { return names.Present(job, core.TimeOf(l.At)) }), true
+		return stored[l.SetID].Renamed(func(job string) string { return names.Present(job, core.TimeOf(l.At)) }), true
 	}
 }
 
