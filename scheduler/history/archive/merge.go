@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"github.com/yacron2/yacron2/internal/boltfile"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -19,11 +21,15 @@ type stored struct {
 	number []byte
 }
 
+// decodeOptions make version 2 of encoding/json read what version 1 has written. Version 2 is about twice as fast, unless it
+// must also report errors as version 1 does.
+var decodeOptions = json.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
+
 // decode returns a record, or false if the record is missing or damaged.
 func (t *txn) decode(number []byte) (s stored, ok bool) {
 	s.number = bytes.Clone(number)
 	t.unpacked = unpack(t.unpacked[:0], t.get(bucketLog, number))
-	err := json.Unmarshal(t.unpacked, &s.Record)
+	err := json.Unmarshal(t.unpacked, &s.Record, decodeOptions)
 	return s, err == nil && s.Valid()
 }
 
