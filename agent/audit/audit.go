@@ -53,7 +53,7 @@ func (t *Timeline) Audit(p Part, e Evidence) api.JobAudit { return t.auditInBatc
 
 func (t *Timeline) auditInBatches(p Part, e Evidence, size int) api.JobAudit {
 	var results []api.JobAudit
-	for b := range p.batches(e.Records, size) {
+	for b := range t.batches(p, e.Records, size) {
 		results = append(results, t.auditBatch(p, e, b))
 	}
 	slices.Reverse(results)
@@ -62,7 +62,8 @@ func (t *Timeline) auditInBatches(p Part, e Evidence, size int) api.JobAudit {
 
 func (t *Timeline) auditBatch(p Part, e Evidence, b batch) api.JobAudit {
 	var out api.JobAudit
-	a := auditRun{out: &out, firingIndex: newFiringIndex(b.of(p.Job), p.scope.node != "")}
+	t.own = b.appendRecords(t.own[:0], p.Job)
+	a := auditRun{out: &out, firingIndex: newFiringIndex(t.own, p.scope.node != "")}
 	if len(t.nodes) > 1 {
 		a.node = p.scope.node
 	}
@@ -81,14 +82,14 @@ func (t *Timeline) auditBatch(p Part, e Evidence, b batch) api.JobAudit {
 			}
 			a.findTwice(strict)
 		}
-		a.count(era, t.firingsOf(era.Definition, a.firingIndex, b.of), within)
+		a.count(era, t.firingsOf(era.Definition, a.firingIndex, b), within)
 	}
 	return out
 }
 
 // firingsOf returns the firings of a definition; nil if they cannot be computed. A step is due when a job before
 // it has run.
-func (t *Timeline) firingsOf(d Definition, own *firingIndex, records func(job string) []Record) firings {
+func (t *Timeline) firingsOf(d Definition, own *firingIndex, b batch) firings {
 	if d.After == "" {
 		if _, ok := t.tables[d]; !ok {
 			t.tables[d] = d.timetable()
@@ -97,7 +98,7 @@ func (t *Timeline) firingsOf(d Definition, own *firingIndex, records func(job st
 	}
 	due := slices.Clone(own.scheduled)
 	for before := range strings.SplitSeq(d.After, "\n") {
-		for _, r := range records(before) {
+		for _, r := range b.appendRecords(nil, before) {
 			// A round without a majority is kept in memory only.
 			if r.Kind <= Lost && !r.Last.IsZero() && r.RepeatedAt.IsZero() && r.AloneSince.IsZero() {
 				due = append(due, r.Last.Unix())

@@ -21,9 +21,10 @@ type batch struct {
 
 // batches divides the records of a part into batches of about the given size, newest first. Their spans cover all time.
 // A batch is valid only until the next one is yielded.
-func (p Part) batches(records iter.Seq[Record], size int) iter.Seq[batch] {
+func (t *Timeline) batches(p Part, records iter.Seq[Record], size int) iter.Seq[batch] {
 	return func(yield func(batch) bool) {
-		var held []Record
+		held := t.held[:0]
+		defer func() { t.held = held }()
 		last, limit := forever, size
 		for r := range records {
 			if p.scope.excludes(r) {
@@ -64,7 +65,12 @@ func (r *Record) beginsAfter(at int64) bool {
 	return r.Last.IsZero() || r.First.Unix() > at && !wasAlone
 }
 
-// of returns a copy of the records of one job.
-func (b batch) of(job string) []Record {
-	return slices.DeleteFunc(slices.Clone(b.records), func(r Record) bool { return r.Job != job })
+// appendRecords appends the records of one job to a list.
+func (b batch) appendRecords(list []Record, job string) []Record {
+	for i := range b.records {
+		if b.records[i].Job == job {
+			list = append(list, b.records[i])
+		}
+	}
+	return list
 }

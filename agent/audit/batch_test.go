@@ -75,9 +75,10 @@ func TestBatchesStaySmall(t *testing.T) {
 	for minute := range 5000 {
 		w.run("tick", float64(minute), "a")
 	}
-	part := w.timeline(w.now).Parts("tick", w.period())[0]
+	timeline := w.timeline(w.now)
+	part := timeline.Parts("tick", w.period())[0]
 	largest := 0
-	for b := range part.batches(slices.Values(w.filed(part)), 200) {
+	for b := range timeline.batches(part, slices.Values(w.filed(part)), 200) {
 		largest = max(largest, len(b.records))
 	}
 	assert.Equal(t, 200, largest, "records in the largest batch")

@@ -98,7 +98,7 @@ type double struct {
 	runs []string
 }
 
-// newFiringIndex sorts records. With perNode, runs on different nodes are no doubles.
+// newFiringIndex overwrites records. With perNode, runs on different nodes are no doubles.
 func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
 	for i, r := range records {
@@ -109,9 +109,9 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	slices.SortFunc(records, func(a, b Record) int {
 		return cmp.Or(a.First.Compare(b.First), a.RepeatedAt.Compare(b.RepeatedAt), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
 	})
-	b := &firingIndex{late: make(map[int64]int64)}
-	var runs []Record
-	var ranges, points []entry
+	b := &firingIndex{late: make(map[int64]int64), scheduled: make(instants, 0, 2*len(records))}
+	runs := records[:0]
+	var ranges []entry
 	for _, r := range records {
 		b.polls = b.polls || r.Poll
 		if r.scheduled() {
@@ -133,6 +133,7 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 			ranges = append(ranges, e)
 		}
 	}
+	points := make([]entry, 0, len(runs))
 	for len(runs) > 0 {
 		n := 1
 		for n < len(runs) && runs[n].Last.Equal(runs[0].Last) {

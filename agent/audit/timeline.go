@@ -29,7 +29,7 @@ const (
 	Stopped = "stop"
 )
 
-// Timeline says which schedules were in force when.
+// Timeline says which schedules were in force when. It is not safe for concurrent use.
 type Timeline struct {
 	sets        map[string]jobSet          // by ID; nil if a set is not known
 	definitions map[Definition]*Definition // shared by all sets
@@ -40,6 +40,8 @@ type Timeline struct {
 	nodes       []*scope
 	omitted     map[string]time.Time // see Omitted
 	began       time.Time            // see Began
+
+	held, own []Record // Each audit of a part reuses these buffers.
 }
 
 // jobSet is a ScheduleSet, indexed by job name.
@@ -161,7 +163,8 @@ func (t *Timeline) readCluster(loads []ConfigLoad, now time.Time) {
 	}
 	agentSpans = slices.DeleteFunc(agentSpans, func(t agentSpan) bool { return t.noVote })
 	beginsNextSecond := slices.ContainsFunc(agentSpans, func(one agentSpan) bool { return one.first == now.Unix()+1 })
-	if t.cluster.segments = t.segments(agentSpans); len(t.cluster.segments) > 0 {
+	t.cluster.segments = t.segments(agentSpans)
+	if len(t.cluster.segments) > 0 {
 		t.began = time.Unix(t.cluster.segments[0].first, 0)
 	} else if beginsNextSecond { // The first agent has only just started.
 		t.began = time.Unix(now.Unix()+1, 0)
@@ -363,7 +366,8 @@ func (t *Timeline) vote(job string, s *scope, sets []share) (winner era, dispute
 	votes := make(map[Definition]int)
 	agents, most, strict := 0, 0, true
 	for _, of := range sets {
-		if agents += of.agents; t.sets[of.set] == nil {
+		agents += of.agents
+		if t.sets[of.set] == nil {
 			continue
 		}
 		var d Definition
@@ -371,7 +375,8 @@ func (t *Timeline) vote(job string, s *scope, sets []share) (winner era, dispute
 			d = *known
 		}
 		votes[d] += of.agents
-		if strict = strict && d.Leader; votes[d] >= most && d != (Definition{}) {
+		strict = strict && d.Leader
+		if votes[d] >= most && d != (Definition{}) {
 			most, winner.Definition = votes[d], d
 		}
 	}

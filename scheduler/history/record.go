@@ -110,12 +110,8 @@ func (r Record) Valid() bool {
 		complete = r.Annotation.ID != "" && r.Annotation.Kind != "" && r.Annotation.validData()
 		names = []string{r.Annotation.ID, r.Annotation.Kind}
 	}
-	if !complete {
-		return false
-	}
-	return !slices.ContainsFunc(append(names, r.Job(), r.Node(), r.Status()), func(name string) bool {
-		return len(name) > 4*MaxName || strings.Contains(name, "\x00")
-	})
+	isInvalid := func(name string) bool { return len(name) > 4*MaxName || strings.Contains(name, "\x00") }
+	return complete && !slices.ContainsFunc(names, isInvalid) && !slices.ContainsFunc([]string{r.Job(), r.Node(), r.Status()}, isInvalid)
 }
 
 // IsOfFiring reports whether the record is a run or a miss of a firing.
