@@ -14,8 +14,11 @@ func (c *Chain) isPastFiring(firing, requestedAt Time) bool {
 	if firing == 0 || requestedAt == 0 {
 		return false
 	}
-	return requestedAt-firing > 2*RequestLimit || c.Timetable.Prev(firing) == firing
+	return IsRequestedLater(firing, requestedAt) || c.Timetable.Prev(firing) == firing
 }
+
+// IsRequestedLater reports whether a request came so long after its firing that it cannot have begun a new round.
+func IsRequestedLater(firing, requestedAt Time) bool { return requestedAt-firing > 2*RequestLimit }
 
 func (c *candidate) isPastFiring() bool {
 	return c.chain.isPastFiring(c.round.Firing, c.work.RequestedAt)

@@ -140,7 +140,7 @@ func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) b
 	}
 	// A firing that was dismissed or repaired must not hide an earlier firing that was not.
 	isLaterFiring := !firing.IsZero() && later.Firing.After(firing) && !e.Definition.NewestOnly
-	isCurrentSuccess := succeeded(later) && !e.isForPastFiring(later)
+	isCurrentSuccess := succeeded(later) && !later.IsForPastFiring(e.Chained)
 	if e.dismissalsOn(later.Node).HasRun(later) || isLaterFiring && !isCurrentSuccess && e.wasRepaired(later.Node, later.Firing) {
 		return false
 	}
@@ -158,16 +158,10 @@ func (s subject) actsFor(runner, host string) bool {
 
 func isRegular(run *history.Run) bool { return !run.IsBackfill() }
 
-// isForPastFiring reports whether a user has asked for a past firing. A new round of a chain takes the place of the earlier
-// rounds, as a scheduled one does.
-func (e *evaluator) isForPastFiring(run *history.Run) bool {
-	return run.IsBackfill() && !(e.Chained && run.MayBeginRound())
-}
-
 // wasRepaired reports whether a backfill has succeeded for a firing of a node.
 func (e *evaluator) wasRepaired(node string, firing time.Time) bool {
 	return slices.ContainsFunc(e.Runs, func(run *history.Run) bool {
-		return succeeded(run) && run.Firing.Equal(firing) && e.isForPastFiring(run) && e.replaces(node, run)
+		return succeeded(run) && run.Firing.Equal(firing) && run.IsForPastFiring(e.Chained) && e.replaces(node, run)
 	})
 }
 

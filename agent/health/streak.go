@@ -36,7 +36,7 @@ func (e *evaluator) streakOf(run *history.Run, before []*history.Run) Streak {
 	for _, earlier := range slices.Backward(complete) {
 		switch {
 		case !e.replaces(earlier.Node, run), earlier.Outcome == history.Cancelled && !e.wasKilled(earlier):
-		case succeeded(earlier) && e.isForPastFiring(earlier) && earlier.Firing.Before(streak.Last):
+		case succeeded(earlier) && earlier.IsForPastFiring(e.Chained) && earlier.Firing.Before(streak.Last):
 		case dismissals.HasRun(earlier):
 		case succeeded(earlier), e.isOfOtherEntry(earlier.EntryID):
 			return streak

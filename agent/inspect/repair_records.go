@@ -138,8 +138,8 @@ func (r *repairInquiry) extendToLastSuccess(sources recordSources) error {
 					return err
 				}
 				run, miss := record.Run, record.Missed
-				isPastFiring := run != nil && run.IsBackfill() && (len(c.Jobs) == 1 || !run.MayBeginRound())
-				if !r.isOfJob(record, c, j) || record.Annotation != nil || isPastFiring || run != nil && run.IsPoll() {
+				isIgnored := record.Annotation != nil || run != nil && (run.IsPoll() || run.IsForPastFiring(len(c.Jobs) > 1))
+				if isIgnored || !r.isOfJob(record, c, j) {
 					continue
 				}
 				if run != nil && run.Outcome == history.Success {
@@ -177,7 +177,8 @@ func (r *repairInquiry) readUpTo() time.Time {
 
 // addLateRuns adds the retries and repeats that began after the period.
 func (r *repairInquiry) addLateRuns(sources recordSources) error {
-	if r.end = r.readUpTo(); r.end.IsZero() {
+	r.end = r.readUpTo()
+	if r.end.IsZero() {
 		return nil
 	}
 	late, err := r.cfg.Archive.LateRuns(r.period().First, r.end)

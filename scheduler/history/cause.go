@@ -58,10 +58,11 @@ func (r *Run) CancelledByUser() bool {
 // IsBackfill reports whether a user asked for a past firing to be run or repeated.
 func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.RepeatedAt.IsZero()) }
 
-// MayBeginRound reports whether a user asked for the run at the time of its firing. In a chain, the run then belongs to a new
-// round and not to a past one, although IsBackfill is true.
-func (r *Run) MayBeginRound() bool {
-	return !r.Backfill && !r.RepeatedAt.IsZero() && core.TimeOf(r.RepeatedAt)-core.TimeOf(r.Firing) <= 2*core.RequestLimit
+// IsForPastFiring is like IsBackfill, but false for a new round of a chain. A user asks for such a round at the time of its
+// firing, and it takes the place of the earlier rounds, as a scheduled round does.
+func (r *Run) IsForPastFiring(isInChain bool) bool {
+	beginsRound := isInChain && !r.Backfill && !core.IsRequestedLater(core.TimeOf(r.Firing), core.TimeOf(r.RepeatedAt))
+	return r.IsBackfill() && !beginsRound
 }
 
 // FailRule is the key of the job that has made a run fail, usually a key of failsWhen. The values are stored.
