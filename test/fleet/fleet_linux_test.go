@@ -107,11 +107,15 @@ func (f *fleet) size() (workers int) {
 	return workers
 }
 
+// rackScript gives a rack its own /run in memory, as a real host has. Each run creates a directory there, and a thousand
+// workers would otherwise wait for the lock of one directory on a disk.
+const rackScript = `mount -t tmpfs none /run && exec nice -n 3 "$0" "$@"`
+
 // launch starts the process of a rack for one of the rackTasks.
 func (f *fleet) launch(r *rack, task string) {
 	self, err := os.Executable()
 	require.NoError(f.b, err)
-	cmd := exec.Command("nice", append([]string{"-n", "3", self}, r.hosts...)...)
+	cmd := exec.Command("unshare", append([]string{"--map-root-user", "--mount", "sh", "-c", rackScript, self}, r.hosts...)...)
 	cmd.Env = append(cmd.Environ(), rackVariable+"="+task, "GOGC=300") // Real workers have their own processors for collecting garbage.
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	process, err := testcluster.Launch(cmd, f.rackLog(), nil)
