@@ -22,7 +22,7 @@ func TestPreviousVersionGetsALengthInsteadOfAnEnd(t *testing.T) {
 		decoder := json.NewDecoder(r.Body)
 		decoder.DisallowUnknownFields()
 		if err := decoder.Decode(&body); err != nil {
-			t.Errorf("%s: %v", r.URL, err)
+			t.Errorf("%s: the body must have only the field seconds: %v", r.URL, err)
 		}
 		if got := time.Duration(body.Seconds * float64(time.Second)).Round(time.Hour); got != 8*time.Hour {
 			t.Errorf("%s: the length is %s, want 8h", r.URL, got)
@@ -42,7 +42,7 @@ func TestPreviousVersionGetsALengthInsteadOfAnEnd(t *testing.T) {
 	_, errs["Silence"] = client.Silence(t.Context(), SilenceRequest{Until: until})
 	for method, err := range errs {
 		if err != nil {
-			t.Errorf("%s: %v", method, err)
+			t.Errorf("%s with an end returned %v, want no error", method, err)
 		}
 	}
 }

@@ -63,9 +63,9 @@ func (p *params) firings() func(*time.Location) history.Span {
 
 // bound returns a time in RFC 3339 form or a date, or the zero Bound.
 func (p *params) bound(name string) timetext.Bound {
-	bound := timetext.Bound{IsDate: true}
-	var err error
-	if bound.Time, err = time.Parse(time.DateOnly, p.Get(name)); err != nil {
+	date, err := time.Parse(time.DateOnly, p.Get(name))
+	bound := timetext.Bound{Time: date, IsDate: true}
+	if err != nil {
 		bound = timetext.Bound{Time: p.time(name, time.Time{})}
 	}
 	p.require(bound.IsZero() || bound.Year() >= 1970 && bound.Year() <= 2200, name+" must be in the years 1970 to 2200")

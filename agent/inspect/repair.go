@@ -159,10 +159,12 @@ func (r *repairInquiry) addChain(members []*scheduler.JobStatus) {
 		if r.Period != nil {
 			c.Period = r.Period(first.Job.Location)
 			c.Period.Last = timing.Earlier(c.Period.Last, r.now)
-		} else if c.Period = unionOn(host, undone); c.Period.First.IsZero() {
-			continue
+		} else {
+			c.Period, c.IsService = unionOn(host, undone), verdicts[0].Results().IsService
+			if c.Period.First.IsZero() {
+				continue // The host has no problem with this chain.
+			}
 		}
-		c.IsService = r.Period == nil && verdicts[0].Results().IsService
 		r.addJobs(c, members, verdicts)
 		r.chains = append(r.chains, c)
 	}

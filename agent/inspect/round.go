@@ -32,7 +32,8 @@ func (in *Inspector) Round(ctx context.Context, q peer.RoundQuery) (api.Chain, e
 		c, _ = chains.Round(q.Job, c.At, records...)
 		in.dropPresumed(c)
 	}
-	if c.Steps = VisibleSteps(c, q.Job, q.Only); len(c.Steps) == 0 {
+	c.Steps = VisibleSteps(c, q.Job, q.Only)
+	if len(c.Steps) == 0 {
 		return api.Chain{}, nil
 	}
 	round := api.Chain{Name: c.Steps[0].Job.Name, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Steps: lists.Map(c.Steps, apiStep)}

@@ -19,5 +19,6 @@ func ParseFingerprint(text string) (c scheduler.RepairCondition, ok bool) {
 	var planned, known int64
 	_, err := fmt.Sscanf(text, fingerprintFormat, &planned, &known)
 	c = scheduler.RepairCondition{PlannedAt: core.Time(planned).UTC(), KnownUpTo: core.Time(known).UTC()}
-	return c, err == nil && known >= 0 && planned > 0 && c.PlannedAt.Year() < 9999 && c.KnownUpTo.Year() < 9999
+	isInRange := planned > 0 && known >= 0 && max(c.PlannedAt.Year(), c.KnownUpTo.Year()) < 9999
+	return c, err == nil && isInRange
 }
