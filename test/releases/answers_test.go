@@ -116,6 +116,11 @@ func (w *world) checkResults() {
 		assert.ElementsMatch(w.t, []string{"stdout: out ü", "stderr: err"}, lines, "output")
 	}
 	w.checkProblems()
+	if w.release >= 11 {
+		plan := convert[api.RepairPlan](w.t, w.get(first, "/repair?job=yearly&lost=true&from="+repairedFiring+"&to="+dismissedFiring))
+		assert.Empty(w.t, plan.Work, "work for firings that were repaired or dismissed")
+		assert.True(w.t, plan.Dismissed, "the plan should know the dismissal")
+	}
 }
 
 // checkProblems checks the problems that depend on how an old run has ended, and on its parameters.

@@ -26,6 +26,13 @@ const (
 	longFile = "long"
 )
 
+// The job "yearly" fails while brokenFile exists. One of its failed firings is then repaired, and one is dismissed.
+const (
+	brokenFile      = "broken"
+	repairedFiring  = "2025-01-01"
+	dismissedFiring = "2026-01-01"
+)
+
 // jobs has one line of YAML for each job, and the first release that supports it.
 var jobs = []struct {
 	since release
@@ -60,6 +67,7 @@ var jobs = []struct {
 	{9, `name: announce, after: [ask], command: 'RECORD', parameters: [{name: ROWS, from: prepare, required: true}]`},
 	{11, `name: labelled, EVERY, command: 'true', labels: {team: billing}`},
 	{11, `name: former, MANUAL, command: 'true'`},
+	{11, `name: yearly, schedule: "0 0 1 1 *", command: 'test ! -e broken'`},
 }
 
 // hookBody is the body of each report. It decodes to a report.

@@ -96,6 +96,9 @@ func (s *scene) play() {
 		s.runJobs()
 		s.missFirings()
 	}
+	if s.release >= 11 && s.allRecords {
+		s.repairAndDismiss()
+	}
 	if s.hasArchive(s.release) {
 		s.fillArchive()
 	}
@@ -182,6 +185,18 @@ func (s *scene) missFirings() {
 	}
 	s.awaitCluster()
 	await(s.first, runsPath("hasty"), func(r api.Runs) bool { return len(r.Missed) > 0 })
+}
+
+// repairAndDismiss leaves two failed firings that need no more work.
+func (s *scene) repairAndDismiss() {
+	s.write(brokenFile, "")
+	for i, firing := range []string{repairedFiring, dismissedFiring} {
+		s.first.do("run -at %s yearly", firing)
+		s.awaitRuns("yearly", i+1)
+	}
+	s.remove(brokenFile)
+	s.first.do("repair -auto-approve -lost -from %s -to %[1]s yearly", repairedFiring)
+	s.first.do("repair -auto-approve -dismiss -note obsolete -from %s -to %[1]s yearly", dismissedFiring)
 }
 
 // fillArchive runs a job so often that only the archive has its first runs.
