@@ -38,7 +38,10 @@ func (s stage) script(text string) string {
 	return "cd " + s.dir + `; await() { until [ -e $1 ]; do [ -d ` + s.dir + ` ] || exit 99; sleep 0.05; done; }; ` + text
 }
 
-func (s stage) touch(name string) { write(s.t, filepath.Join(s.dir, name), "", 0o600) }
+// touch creates a file in one step, because a job may remove the file at once.
+func (s stage) touch(name string) {
+	require.NoError(s.t, os.WriteFile(filepath.Join(s.dir, name), nil, 0o600))
+}
 
 func (s stage) read(name string) string {
 	text, _ := os.ReadFile(filepath.Join(s.dir, name))
