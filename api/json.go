@@ -8,9 +8,6 @@ import (
 	"time"
 	"unicode/utf16"
 	"unicode/utf8"
-
-	jsonv2 "github.com/go-json-experiment/json"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
 // Marshal encodes v as JSON that contains only ASCII, so that no reader can mistake the encoding. Other
@@ -32,11 +29,6 @@ func encode(v any) ([]byte, error) {
 		return nil, err
 	}
 	return bytes.TrimSuffix(buf.Bytes(), []byte("\n")), nil
-}
-
-// unmarshal accepts the same texts as json.Unmarshal, and is about twice as fast. It stops at the first error.
-func unmarshal(data []byte, v any) error {
-	return jsonv2.Unmarshal(data, v, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
 }
 
 // ascii escapes the non-ASCII characters of a JSON text. They occur inside strings

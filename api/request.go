@@ -98,7 +98,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, content an
 
 // decode parses JSON that was received from source.
 func decode[T any](source string, data []byte) (result T, err error) {
-	if err := unmarshal(data, &result); err != nil {
+	if err := json.Unmarshal(data, &result); err != nil {
 		return result, fmt.Errorf("%s: %w: %w", source, ErrNotAgent, err)
 	}
 	return result, nil
