@@ -77,10 +77,7 @@ func Remove(path string) {
 }
 
 // removeDir ignores errors, because a leftover does no harm.
-func removeDir(dir string) {
-	_ = os.Remove(filepath.Join(dir, fileName)) // An empty directory saves RemoveAll most of its system calls.
-	_ = os.RemoveAll(dir)
-}
+func removeDir(dir string) { _ = os.RemoveAll(dir) }
 
 // RemoveOthers deletes the files below dataDir that are not in use. A crash leaves such files behind.
 func RemoveOthers(dataDir string, inUse []string) {
