@@ -152,8 +152,11 @@ func checkArchive(t *testing.T, content []byte) {
 	if libraries, err := e.ImportedLibraries(); err == nil && len(libraries) > 0 {
 		t.Errorf("not static: %v", libraries)
 	}
-	if bytes.Contains(program, []byte(os.TempDir()+"/")) {
-		t.Errorf("the program holds a path below %s, where it was built", os.TempDir())
+	// The copies of the source are among the test's directories, and the go command has its own.
+	for _, dir := range []string{filepath.Dir(t.TempDir()), filepath.Join(os.TempDir(), "go-build")} {
+		if bytes.Contains(program, []byte(dir)) {
+			t.Errorf("the program holds a path that begins with %s, where it was built", dir)
+		}
 	}
 }
 
