@@ -107,8 +107,9 @@ func (n Names) Resolve(jobs []NamedJob, found []Naming, isID func(name string) b
 	for _, job := range jobs {
 		next.addRename(job, now)
 		next.keepStateInUse(job, isID)
-		next.nameFormer(job)
+		next.nameFormer(job.Name)
 	}
+	next.followNewStates(isID)
 	next.index()
 	next.separate(jobs, now)
 	next.index()
@@ -131,12 +132,16 @@ func (n Names) learn(stored Naming) {
 // followEarlierRenames implements "a second rename names only the latest former name". A node that
 // did not know about the first rename has mistaken that former name for the job's ID.
 func (n Names) followEarlierRenames() {
-	for _, naming := range slices.SortedFunc(maps.Values(n.byName), func(a, b Naming) int { return cmp.Compare(a.At, b.At) }) {
+	for _, naming := range n.oldestFirst() {
 		if earlier, found := n.byName[naming.From]; found && naming.ID == JobID(naming.From) && earlier.At < naming.At {
 			naming.ID = earlier.ID
 			n.byName[naming.Name] = naming
 		}
 	}
+}
+
+func (n Names) oldestFirst() []Naming {
+	return slices.SortedFunc(maps.Values(n.byName), func(a, b Naming) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Name, b.Name)) })
 }
 
 // addRename implements renamedFrom. The naming remains after renamedFrom is removed from the configuration.
@@ -171,10 +176,29 @@ func (n Names) keepStateInUse(job NamedJob, isID func(name string) bool) {
 
 // nameFormer adds a naming for a job's former name, unless that name is the job's ID. The naming
 // links the old records to the job, and lets a rollback find the job.
-func (n Names) nameFormer(job NamedJob) {
-	naming := n.byName[job.Name]
+func (n Names) nameFormer(name string) {
+	naming := n.byName[name]
 	if _, hasNaming := n.byName[naming.From]; naming.From != "" && naming.ID != JobID(naming.From) && !hasNaming {
 		n.byName[naming.From] = Naming{Name: naming.From, ID: naming.ID, Key: JobID(naming.From), At: naming.At - 1}
+	}
+}
+
+// followNewStates implements "a job keeps all its former names if version 0.10 gives it a new state". Those names would
+// otherwise keep the job's first ID, and their records and alerts would belong to no job.
+func (n Names) followNewStates(isID func(name string) bool) {
+	for _, listed := range n.oldestFirst() {
+		id := JobID(listed.Name)
+		seen := make(map[string]bool)
+		for naming := n.byName[listed.Name]; naming.ID == id && naming.From != "" && !seen[naming.From]; naming = n.byName[naming.From] {
+			seen[naming.From] = true
+			n.nameFormer(naming.Name)
+			former, hasNaming := n.byName[naming.From]
+			belongsToOtherJob := former.Taken != 0 || isID(former.Name)
+			if hasNaming && !belongsToOtherJob {
+				former.ID = id
+				n.byName[former.Name] = former
+			}
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,4 +73,45 @@ func TestJobThatRunsUnderItsNewNameKeepsThatState(t *testing.T) {
 	require.Equal(t, JobID("b"), names.ID("b"), "ID")
 	assert.Equal(t, "b", names.Present("a", 0), "job of the records with the former name")
 	assert.Equal(t, "a", names.First("b"), "name that identifies the alerts")
+}
+
+// During a downgrade, version 0.10 creates a state under the job's present name.
+func TestJobWithANewStateKeepsAllFormerNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		files  []string
+		job    NamedJob
+		former []string
+		first  string
+	}{
+		"a second rename":                    {[]string{"a", "b<a", "c<b"}, NamedJob{"c", "b"}, []string{"b", "a"}, "c"},
+		"a node that loaded the rename late": {[]string{"a", "b<a", "a", "b<a"}, NamedJob{"b", "a"}, []string{"a"}, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			names := loadFiles(Names{}, 0, c.files...)
+			stored := names.Stored("a")
+			hasState := func(name string) bool { return name == c.job.Name }
+			for _, now := range []Time{10 * hour, 11 * hour} { // The old states still have the old namings.
+				names = names.Resolve([]NamedJob{c.job}, stored, hasState, now)
+				assert.Equal(t, JobID(c.job.Name), names.ID("a"), "ID of the first name")
+				assert.ElementsMatch(t, c.former, names.Former(c.job.Name), "former names")
+				assert.Equal(t, c.first, names.First(c.job.Name), "name that identifies the alerts")
+			}
+		})
+	}
+}
+
+func TestJobWithANewStateLeavesOtherJobsTheirNames(t *testing.T) {
+	for name, c := range map[string]struct{ files, states []string }{
+		"a new job has the name": {[]string{"a", "b<a", "c<b", "a c"}, []string{"c"}},
+		"the name has a state":   {[]string{"a", "b<a", "a", "b<a", "c<b"}, []string{"a", "c"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			names := loadFiles(Names{}, 0, c.files...)
+			before := names.ID("a")
+			hasState := func(name string) bool { return slices.Contains(c.states, name) }
+			names = names.Resolve([]NamedJob{{"c", "b"}}, nil, hasState, 10*hour)
+			assert.Equal(t, JobID("c"), names.ID("b"), "ID of the former name")
+			assert.Equal(t, before, names.ID("a"), "ID of the other job")
+		})
+	}
 }

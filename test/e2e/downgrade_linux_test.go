@@ -4,6 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -34,4 +38,29 @@ func TestUpgradeAndDowngradeInPlace(t *testing.T) {
 			t.Errorf("%s shows the output %q", binary, lines)
 		}
 	}
+}
+
+// The previous version knows only the latest former name, and gives the job a new state.
+func TestJobKeepsItsFormerNamesThroughADowngrade(t *testing.T) {
+	testutil.Long(t, "builds the previous version")
+	t.Parallel()
+	job := testcluster.Job{Name: "first", Schedule: "0 0 1 1 * 2099", Command: "exit 3"}
+	a := newAlone(t, testcluster.Options{Durable: true, Admin: true}, job)
+	a.begin()
+	failed := a.run(job.Name)
+	for _, name := range []string{"second", "third"} {
+		job.Name, job.More = name, "renamedFrom: "+job.Name
+		a.WriteFile("jobs.yaml", testcluster.Jobs(job))
+		a.MustCommand("reload")
+	}
+	for _, binary := range []string{testcluster.PreviousBinary(t), testcluster.Binary(t)} {
+		a.Stop()
+		a.UseBinary(binary)
+		a.restart()
+	}
+
+	page, err := a.Client.QueryRuns(t.Context(), api.RunQuery{Job: job.Name})
+	require.NoError(t, err)
+	require.Len(t, page.Runs, 1, "records of the job")
+	assert.Equal(t, failed.ID, page.Runs[0].Run.ID, "the run from before the renames")
 }
