@@ -40,8 +40,19 @@ func chainOrder(e *Evidence) Verdict {
 // mayOvertake reports whether a job before it, an approval or a fault has delayed a run of a step. The step then takes a
 // later round first, because it runs "the oldest that is ready".
 func (e *Evidence) mayOvertake(step Job, later, delayed Run) bool {
-	notReady := e.precededAfter(step, delayed.Firing, later.Start) || e.approvedAfter(step, delayed.Firing, later.Start)
+	notReady := e.precededAfter(step, delayed.Firing, e.earliestGrant(step, later)) || e.approvedAfter(step, delayed.Firing, later.Start)
 	return notReady || e.hit(anyNode, delayed.Firing, delayed.Start, outages...)
+}
+
+// earliestGrant returns the earliest time at which a run of a step can have been chosen.
+func (e *Evidence) earliestGrant(step Job, run Run) time.Time {
+	earliest := run.Start.Add(-slack)
+	for _, r := range e.Runs {
+		if slices.Contains(step.After, r.Job) && r.Firing.Equal(run.Firing) && within(r.End, earliest, run.Start) {
+			earliest = r.End
+		}
+	}
+	return earliest
 }
 
 // precededAfter reports whether a job before a step had yet to end in a round at an instant.

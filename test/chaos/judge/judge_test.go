@@ -282,6 +282,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
 		{"not-run-on-node", func(w *world) { w.Jobs[0].Policy = EveryNode }},
 		{"not-run-anywhere", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
+		{"not-run-anywhere", func(w *world) { w.erase("prefer").miss("prefer", releasedGrant) }},
 		{"not-run", func(w *world) { w.erase("careful").careful(1, 0) }},
 		{"not-run", func(w *world) { w.erase("replace") }},
 		{"not-run", func(w *world) { // as under Forbid
@@ -377,6 +378,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"an end that was not shared":   func(w *world) { w.lose("tick").fault(Wipe, 62.5, 70, "a") },
 		"a record without the reserve": func(w *world) { delete(w.withoutReserve().Shown, "tick") },
 		"a released grant":             func(w *world) { w.erase("all").miss("all", releasedGrant).fault(Cut, 60.2, 75, "b") },
+		"a released PreferLeader job":  func(w *world) { w.erase("prefer").miss("prefer", releasedGrant).fault(Cut, 60.2, 75, "b") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },

@@ -99,7 +99,8 @@ func (e *Evidence) anyNodeCouldRun(j Job, firing time.Time) bool {
 	frozeWithGrant := slices.ContainsFunc(e.missed(j, firing, anyNode), func(m api.Missed) bool {
 		return m.Code == "late" && e.mayHaveHeldGrant(m.Node, m, Freeze)
 	})
-	return !lost && !killedAtStart && !ownerWokeBeforeFailover && !frozeWithGrant
+	releasedGrant := slices.ContainsFunc(e.missed(j, firing, anyNode), e.isReleasedGrant)
+	return !lost && !killedAtStart && !ownerWokeBeforeFailover && !frozeWithGrant && !releasedGrant
 }
 
 // notRunOnNode checks the firings of EveryNode jobs on each node that is up.
