@@ -174,7 +174,7 @@ func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
 		return CodeDisk, "The disk of " + name + " fails or hangs, so the node does not count toward a majority, and becomes the leader only if no other node can. Run `yacron2 status` there."
 	case p.Clock != nil && p.Clock.Excessive:
 		return CodeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: Leader jobs need clocks that differ by less than 2 s. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
-	case p.NoMajority:
+	case p.NoMajority && len(SettingsDifferences(c, p)) == 0: // Different settings are reported as the cause.
 		return codeNoMajority, name + " is connected to this node, but does not reach a majority of the voters, so it runs no Leader jobs. " +
 			"Run `yacron2 members` there to see which connections fail."
 	}
