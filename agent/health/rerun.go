@@ -16,6 +16,10 @@ import (
 // The times are absolute, so that the command still finds these firings a day later. An alert is sent when an outage begins, so
 // the period has no end, unless the command would then repeat later doubtful firings, or the problem is about an old firing.
 func (s subject) adviseRepair(f *condition, r api.Rerun, mayHaveRun bool) {
+	if s.isBeyondRepair() {
+		s.adviseRerun(&f.Condition, f.Node, r)
+		return
+	}
 	options := []string{"-from", rfc3339(f.undone.First)}
 	if mayHaveRun || f.isBackfill {
 		options = append(options, "-to", rfc3339(f.undone.Last))
@@ -27,6 +31,13 @@ func (s subject) adviseRepair(f *condition, r api.Rerun, mayHaveRun bool) {
 		options = append(options, "-lost")
 	}
 	f.Rerun, f.Command = &r, commandLine("repair", s.Name, options...)
+}
+
+// isBeyondRepair reports whether only a confined worker can start a job of the cluster. Such a worker lacks the records for a plan.
+func (s subject) isBeyondRepair() bool {
+	host := s.startHost()
+	isConfined := slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Confined })
+	return !s.PerHost && isConfined && !s.forwardsTo(host)
 }
 
 // adviseRerun sets the command for a firing that a repair would leave alone, because it needs the user's decision or values.

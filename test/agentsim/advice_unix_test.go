@@ -31,7 +31,8 @@ var adviceCases = []adviceCase{
 	{"failure-everynode", "worker lease", "failure", failingJob(object{"clusterPolicy": everyNode}), "yacron2 repair j -from"},
 	{"failure-local", "confined lease", "failure", failingJob(object{"clusterPolicy": localPolicy}), "yacron2 repair j -from"},
 	{"failure-step", "single worker lease", "failure", failingJob(object{"after": []string{"first"}}), "yacron2 repair j -from"},
-	{"no-remote-start", "voter confined", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 repair j -from"},
+	{"no-remote-start", "voter", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 repair j -from"},
+	{"no-remote-start", "confined", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 run j -at"},
 	{"no-remote-start-owner", "voter", "failure", withoutRemoteStart(failingJob(object{"nodes": []string{}})), "on a: yacron2 repair j -from"},
 	{"no-remote-start-step", "worker lease", "failure", withoutRemoteStart(failingJob(object{"after": []string{"first"}})), "yacron2 repair j -from"},
 	{"failure-host-down", "confined", "failure", func(f *fleet) func() {
