@@ -152,8 +152,9 @@ func (e *Evidence) dueSteps(firstJobs []Job, round time.Time) (due int, open []J
 	return due, open
 }
 
-// lostByRemoval reports whether the success of a job was reported as a failure, because its node was removed before it
-// could share that end. The round stays stopped when the record arrives.
+// lostByRemoval reports whether the success of a job was reported as a lost run, because its node was removed before it
+// could share that end. The round stays stopped when the record arrives. The job's owner sends the report, and that may be
+// the same node after its return.
 func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
 	attempts := e.attempts(e.job(job), round, anyNode)
 	if len(attempts) <= e.job(job).Retries || e.Setup.Store == "" {
@@ -163,8 +164,8 @@ func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
 	shared := e.noticed(last.Node, last.End, silences...)
 	endUnshared := e.hit(last.Node, last.Start, shared, PowerOff) || e.killedByDeployment(last.Node, last.Start, shared)
 	return endUnshared && slices.ContainsFunc(e.Reports, func(r Report) bool {
-		byOtherAgent := r.Sender != last.Node || e.killedByDeployment(last.Node, last.End, r.At)
-		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && byOtherAgent
+		reportsLoss := r.Hook == onFailure && r.Lost && r.Job == job && r.Firing.Equal(round)
+		return reportsLoss && (e.Setup.Deploys || e.removedBetween(last.Node, last.End, r.At))
 	})
 }
 

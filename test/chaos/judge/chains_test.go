@@ -26,3 +26,27 @@ func TestStepTakesTheOldestRoundThatIsReady(t *testing.T) {
 		})
 	}
 }
+
+// Node a loses power just after the first job has succeeded on it, and the steps of that round never run.
+func TestRemovalStopsARoundOnlyWithAReportOfTheLoss(t *testing.T) {
+	for name, c := range map[string]struct {
+		removed string
+		report  Report
+		allowed bool
+	}{
+		"another node reports the loss":       {"a", Report{Sender: "b", Lost: true}, true},
+		"the node reports it after returning": {"a", Report{Sender: "a", Lost: true}, true},
+		"the report is not about a loss":      {"a", Report{Sender: "b"}, false},
+		"a different node was removed":        {"c", Report{Sender: "b", Lost: true}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := healthy().erase("step").erase("gate").erase("ship").fault(PowerOff, 61.1, 80, "a")
+			w.Setup.Store = "etcd"
+			w.Requests = []Request{{Action: Remove, Target: c.removed, Sent: at(79)}}
+			c.report.At, c.report.Hook, c.report.Job, c.report.Firing = at(100), onFailure, "first", at(60)
+			w.Reports = append(w.Reports, c.report)
+			found := chainStalled(&w.Evidence).Findings
+			assert.Equal(t, c.allowed, len(found) == 0, "whether the stop is allowed; findings: %v", found)
+		})
+	}
+}

@@ -524,6 +524,7 @@ func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 		"removed with the result": {63.1, Request{Target: "b", Sent: at(80)}, true},
 		"the result was shared":   {70, Request{Target: "b", Sent: at(80)}, false},
 		"the removal was refused": {63.1, Request{Target: "b", Sent: at(80), Error: "it still answers"}, false},
+		"the removal timed out":   {63.1, Request{Target: "b", Sent: at(80), Error: "context deadline exceeded"}, true},
 		"a different node":        {63.1, Request{Target: "c", Sent: at(80)}, false},
 		"removed after the retry": {63.1, Request{Target: "b", Sent: at(85)}, false},
 	} {

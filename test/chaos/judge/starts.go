@@ -1,8 +1,10 @@
 package judge
 
 import (
+	"context"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -208,8 +210,14 @@ func (e *Evidence) lostWithDisk(r Run) bool {
 // attempt's result. The attempt then counts as lost. If the node returns at once, no record ever shows that.
 func (e *Evidence) removedWithResult(attempt, retry Run) bool {
 	unshared := e.hit(attempt.Node, attempt.Start, attempt.End.Add(slack), silences...)
-	return unshared && slices.ContainsFunc(e.requests(Remove, ""), func(q Request) bool {
-		return q.Target == attempt.Node && q.Error == "" && within(q.Sent, attempt.Start, retry.Start)
+	return unshared && e.removedBetween(attempt.Node, attempt.Start, retry.Start)
+}
+
+// removedBetween reports whether a node may have been removed in a period. A request that has timed out may have succeeded.
+func (e *Evidence) removedBetween(node string, from, to time.Time) bool {
+	return slices.ContainsFunc(e.requests(Remove, ""), func(q Request) bool {
+		wasRefused := q.Error != "" && !strings.Contains(q.Error, context.DeadlineExceeded.Error())
+		return q.Target == node && !wasRefused && within(q.Sent, from, to)
 	})
 }
 
