@@ -15,6 +15,8 @@ import (
 type results struct {
 	mu   sync.Mutex
 	rows []string
+	// findings has the first finding of each broken rule, because the logs of a failed run are too long to find it there.
+	findings []string
 }
 
 // add classifies a run that has ended or was aborted. An inconclusive run fails, because it proves too little.
@@ -28,15 +30,17 @@ func (all *results) add(t *testing.T, seed uint64, e *judge.Evidence, findings [
 	if result == judge.Inconclusive {
 		t.Errorf("the run is inconclusive, because the machine stalled for %.0f%% of the time; repeat it with less load", 100*stalled)
 	}
-	var broken []string
-	for _, f := range findings {
-		broken = append(broken, f.Rule)
-	}
-	slices.Sort(broken)
 
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.rows = append(all.rows, fmt.Sprintf("%s\t%d\t%s\t%.0f%%\t%s", e.Setup.Name, seed, result, 100*stalled, strings.Join(slices.Compact(broken), " ")))
+	var broken []string
+	for _, f := range findings {
+		if !slices.Contains(broken, f.Rule) {
+			broken = append(broken, f.Rule)
+			all.findings = append(all.findings, fmt.Sprintf("%s, seed %d: %s\n", e.Setup.Name, seed, f))
+		}
+	}
+	all.rows = append(all.rows, fmt.Sprintf("%s\t%d\t%s\t%.0f%%\t%s", e.Setup.Name, seed, result, 100*stalled, strings.Join(broken, " ")))
 }
 
 func (all *results) String() string {
@@ -47,5 +51,5 @@ func (all *results) String() string {
 		fmt.Fprintln(table, row)
 	}
 	_ = table.Flush() // a Builder never fails
-	return text.String()
+	return text.String() + strings.Join(all.findings, "")
 }
