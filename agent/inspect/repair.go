@@ -257,9 +257,13 @@ func (r *repairInquiry) obstacle(host string, job *jobspec.Job) string {
 		return ""
 	}
 	runner := cmp.Or(host, job.Decide(r.elect, r.view).Owner)
+	// A confined worker lacks the records for the repair of a job that it runs for the cluster.
+	cannotRepair := func(h health.Host) bool { return h.Confined && h.Report.NoRemoteStart && host == "" }
 	switch {
 	case runner == r.runs.Node:
 		return ""
+	case slices.ContainsFunc(r.otherHosts[runner], cannotRepair):
+		return "its confined worker has web.remoteStart: false (use run -at on " + runner + ")"
 	case runner == "":
 		return "no node can run the job now"
 	case slices.ContainsFunc(r.otherHosts[runner], func(h health.Host) bool { return h.Down && host != "" }):

@@ -96,6 +96,21 @@ func TestRepairActsOnlyOnTheHostsThatFailed(t *testing.T) {
 	assert.Equal(t, map[string]int{"a": 1, "b": 0, "c": 1}, successesOf(cluster, "rotate"), "successes of rotate")
 }
 
+func TestRepairPlanSuggestsRunIfOnlyAConfinedWorkerCanStartTheJob(t *testing.T) {
+	t.Parallel()
+	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "web1"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "export", Schedule: pastSchedule, Command: "false", More: "nodes: [web]"}}
+	}})
+	voter, closed := c.Nodes[0], c.Nodes[1]
+	closed.Web = "remoteStart: false"
+	closed.WriteConfig()
+	testcluster.Form(voter)
+	joinIfNeeded(t, closed, inviteWebHosts(voter), "Joined")
+	closed.Start()
+	testcluster.Eventually(t, "the failure on the worker", prints(closed, "exited with code 1", "run", "export", "-at", pastFiring, "-again", "-wait"))
+	testcluster.Eventually(t, "the plan of the voter", prints(voter, "use run -at on web1", "repair", "-dry-run"))
+}
+
 func TestRepairOnConfinedWorkers(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "web1", "web2"}, Joined: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
