@@ -98,7 +98,7 @@ type double struct {
 	runs []string
 }
 
-// newFiringIndex overwrites records. With perNode, runs on different nodes are no doubles.
+// newFiringIndex uses records as scratch space. If perNode is set, runs on different nodes do not count as duplicates.
 func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
 	for i, r := range records {

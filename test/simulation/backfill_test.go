@@ -34,15 +34,19 @@ func (w *world) checkBackfills(key string, old, s *core.State) {
 	for _, r := range s.Rounds {
 		for _, x := range r.Work {
 			isHeldUp := x.Request == 0 && w.heldUp[core.Run{Chain: key, Job: x.Job, Firing: r.Firing, Attempt: x.Attempt}]
-			if x.Phase != core.Granted || !w.isBackfill(x.Request) && !isHeldUp {
+			delaysOthers := x.Phase == core.Granted && (w.isBackfill(x.Request) || isHeldUp)
+			if !delaysOthers {
 				continue
 			}
 			waiting := waitingFirings(s, x.Job)
 			for _, firing := range waiting {
 				w.heldUp[core.Run{Chain: key, Job: x.Job, Firing: firing, Attempt: 1}] = true
 			}
-			if c := w.chainOf[x.Job]; isHeldUp || c.periods[0] != c.periods[1] || !w.quiet || w.rolling {
-				continue // The firing of the backfill may have left the timetable, or its node may be absent.
+			c := w.chainOf[x.Job]
+			mayHaveLeftTimetable := c.periods[0] != c.periods[1]
+			nodeMayBeAbsent := !w.quiet || w.rolling
+			if isHeldUp || mayHaveLeftTimetable || nodeMayBeAbsent {
+				continue
 			}
 			isNewSkip := func(o core.Outcome) bool {
 				return o.Job == x.Job && o.Cause == core.Running && !slices.Contains(old.Outbox, o)
@@ -57,7 +61,8 @@ func (w *world) checkBackfills(key string, old, s *core.State) {
 // catchesUp reports whether a backfill has delayed the firing of a process, and by less than the job's previous firing.
 func (w *world) catchesUp(p *process) bool {
 	for _, previous := range slices.Backward(w.processes) {
-		if previous.Job == p.Job && previous.Request == 0 && previous.Attempt == 1 && previous.Firing < p.Firing {
+		isScheduledFirstAttempt := previous.Request == 0 && previous.Attempt == 1
+		if previous.Job == p.Job && isScheduledFirstAttempt && previous.Firing < p.Firing {
 			return w.heldUp[p.Run] && p.plan.at-p.Firing < previous.plan.at-previous.Firing
 		}
 	}

@@ -100,7 +100,9 @@ func (e *Evidence) anyNodeCouldRun(j Job, firing time.Time) bool {
 		return m.Code == "late" && e.mayHaveHeldGrant(m.Node, m, Freeze)
 	})
 	releasedGrant := slices.ContainsFunc(e.missed(j, firing, anyNode), e.isReleasedGrant)
-	return !lost && !killedAtStart && !ownerWokeBeforeFailover && !frozeWithGrant && !releasedGrant
+	endedWithNode := lost || killedAtStart
+	leftUnused := ownerWokeBeforeFailover || frozeWithGrant || releasedGrant
+	return !endedWithNode && !leftUnused
 }
 
 // notRunOnNode checks the firings of EveryNode jobs on each node that is up.
