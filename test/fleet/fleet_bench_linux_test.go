@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
-// BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 17 minutes.
+// BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 30 minutes.
 func BenchmarkFleet(b *testing.B) {
 	for size := range strings.SplitSeq(cmp.Or(os.Getenv("YACRON2_FLEET"), "1000"), ",") {
 		workers, err := strconv.Atoi(size)
@@ -26,8 +26,9 @@ func BenchmarkFleet(b *testing.B) {
 }
 
 const (
-	// warmUpPerWorker is the time for starting one worker. A further minute allows for the first runs of the frequent jobs.
-	warmUpPerWorker = 200 * time.Millisecond
+	// warmUpPerWorker is the time for starting one worker. It allows for the last rack of a large fleet, which competes with
+	// the running racks for the processors. A further minute allows for the first runs of the frequent jobs.
+	warmUpPerWorker = 750 * time.Millisecond
 	// steadyTime covers each job that runs more often than hourly. It ends before the top of the hour.
 	steadyTime = 5 * time.Minute
 	// quietSecond is a time within each minute at which the runs of that minute have been recorded.
@@ -42,6 +43,7 @@ func (f *fleet) measure() {
 	f.report("start-s", f.timeOf("starting", f.startWorkers).Seconds(), 0)
 
 	steadyFrom := f.top.Add(quietSecond - time.Minute - steadyTime)
+	require.Positive(f.b, time.Until(steadyFrom), "the time left after the start: this machine needs a smaller FLEET")
 	testcluster.SleepUntil(steadyFrom)
 	historyBefore := f.historySize()
 	f.measureSteadyCosts(steadyFrom.Add(steadyTime))
