@@ -186,18 +186,29 @@ func (n Names) nameFormer(name string) {
 // followNewStates implements "a job keeps all its former names if version 0.10 gives it a new state". Those names would
 // otherwise keep the job's first ID, and their records and alerts would belong to no job.
 func (n Names) followNewStates(isID func(name string) bool) {
-	for _, listed := range n.oldestFirst() {
-		id := JobID(listed.Name)
-		seen := make(map[string]bool)
-		for naming := n.byName[listed.Name]; naming.ID == id && naming.From != "" && !seen[naming.From]; naming = n.byName[naming.From] {
-			seen[naming.From] = true
-			n.nameFormer(naming.Name)
-			former, hasNaming := n.byName[naming.From]
-			belongsToOtherJob := former.Taken != 0 || isID(former.Name)
-			if hasNaming && !belongsToOtherJob {
-				former.ID = id
-				n.byName[former.Name] = former
-			}
+	for _, naming := range n.oldestFirst() {
+		n.moveFormerNames(naming.Name, isID)
+	}
+}
+
+// moveFormerNames gives the former names of a job the job's ID. It does nothing unless that ID is the given name.
+func (n Names) moveFormerNames(name string, isID func(name string) bool) {
+	id := JobID(name)
+	seen := make(map[string]bool) // The names form a cycle if the job was renamed back.
+	for {
+		naming := n.byName[name]
+		hasFurtherName := naming.From != "" && !seen[naming.From]
+		if naming.ID != id || !hasFurtherName {
+			return
+		}
+		n.nameFormer(name)
+		name = naming.From
+		seen[name] = true
+		former, hasNaming := n.byName[name]
+		belongsToOtherJob := former.Taken != 0 || isID(name)
+		if hasNaming && !belongsToOtherJob {
+			former.ID = id
+			n.byName[name] = former
 		}
 	}
 }
