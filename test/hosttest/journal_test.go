@@ -10,7 +10,7 @@ func TestJournalPriorities(t *testing.T) {
 	m.write("/etc/yacron2.d/jobs.yaml", `
 defaults: {streamPrefix: ""}
 jobs:
-  - {name: forger, schedule: "@yearly", command: "echo '<0>inherited'; echo '<0>captured' >&2; echo PRIORITY=0"}
+  - {name: forger, schedule: "@yearly", command: "echo '<0>inherited'; echo '<0>captured' >&2; echo PRIORITY=0; exit 1"}
 `)
 	m.run("systemctl start yacron2; yacron2 run forger")
 	m.await("journalctl --unit yacron2 --priority info..info --output cat | grep '^[0-9].*INFO.*yacron2: version='")
