@@ -61,7 +61,7 @@ var mutants = []mutant{
 	{"expireRemovedChain", "p.state.Clocks.Gap = Span{}", reloading},
 	{"wasRecordedOnLeaving", "return false", reloading},
 	{"assign", "return true", "store, regrouped"},
-	{"assignmentOf", "return assignedHere", "store, regrouped"},
+	{"assignmentOf", "return assignedHere, nil", "store, regrouped"},
 	{"covers", "return false", wiped},
 	{"lowestTokenAt", "return 0", wiped},
 	{"scheduleCountsFrom", "return p.chain.Loaded - 5000", "single"},
