@@ -108,7 +108,7 @@ func TestRepairPlanSuggestsRunIfOnlyAConfinedWorkerCanStartTheJob(t *testing.T) 
 	joinIfNeeded(t, closed, inviteWebHosts(voter), "Joined")
 	closed.Start()
 	testcluster.Eventually(t, "the failure on the worker", prints(closed, "exited with code 1", "run", "export", "-at", pastFiring, "-again", "-wait"))
-	testcluster.Eventually(t, "the plan of the voter", prints(voter, "use run -at on web1", "repair", "-dry-run"))
+	testcluster.Eventually(t, "the plan of the voter", prints(voter, "use run -at TIME -again on web1", "repair", "-dry-run"))
 }
 
 func TestRepairOnConfinedWorkers(t *testing.T) {
