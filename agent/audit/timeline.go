@@ -65,12 +65,14 @@ func (s *scope) excludes(r Record) bool {
 	return !s.names[r.Node]
 }
 
-// agentSpan is a period in which one agent used one schedule set.
+// agentSpan is a period in which one agent used one schedule set. It is empty during the second in which the agent starts.
 type agentSpan struct {
 	span
 	set    string
 	noVote bool
 }
+
+func byFirst(a, b agentSpan) int { return cmp.Compare(a.first, b.first) }
 
 // segment is a time in which the same agents were running, with the same schedule sets.
 type segment struct {
@@ -161,14 +163,11 @@ func (t *Timeline) readCluster(loads []ConfigLoad, now time.Time) {
 		agentSpans = append(agentSpans, s.read(byNode[node], now)...)
 		t.cluster.starts = append(t.cluster.starts, s.starts...)
 	}
-	agentSpans = slices.DeleteFunc(agentSpans, func(t agentSpan) bool { return t.noVote })
-	beginsNextSecond := slices.ContainsFunc(agentSpans, func(one agentSpan) bool { return one.first == now.Unix()+1 })
-	t.cluster.segments = t.segments(agentSpans)
-	if len(t.cluster.segments) > 0 {
-		t.began = time.Unix(t.cluster.segments[0].first, 0)
-	} else if beginsNextSecond { // The first agent has only just started.
-		t.began = time.Unix(now.Unix()+1, 0)
+	agentSpans = slices.DeleteFunc(agentSpans, func(one agentSpan) bool { return one.noVote || !t.needed[one.set] })
+	if len(agentSpans) > 0 {
+		t.began = time.Unix(slices.MinFunc(agentSpans, byFirst).first, 0)
 	}
+	t.cluster.segments = t.segments(agentSpans)
 }
 
 // readNodes adds the scope of each node. Confined workers come last, so that their findings displace no others.
@@ -270,7 +269,7 @@ func (s *scope) read(loads []ConfigLoad, now time.Time) (agentSpans []agentSpan)
 // its sets are not needed. The definitions from before such a segment stay in force.
 func (t *Timeline) segments(agentSpans []agentSpan) []segment {
 	agentSpans = slices.DeleteFunc(agentSpans, func(one agentSpan) bool { return !t.needed[one.set] })
-	slices.SortStableFunc(agentSpans, func(a, b agentSpan) int { return cmp.Compare(a.first, b.first) })
+	slices.SortStableFunc(agentSpans, byFirst)
 	var edges instants
 	for _, t := range agentSpans {
 		edges = append(edges, t.first, t.last+1)
