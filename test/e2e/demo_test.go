@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -96,6 +98,32 @@ func TestDemo(t *testing.T) {
 	if !cmd.ProcessState.Success() {
 		t.Errorf("after Ctrl-C: %v, want exit code 0", cmd.ProcessState)
 	}
+	expectFreePorts(t, ports)
+}
+
+// The demo survives the end of a pipeline, and stops its agents when its terminal is closed.
+func TestDemoWithoutAReader(t *testing.T) {
+	testutil.Long(t, "it builds the demo")
+	t.Parallel()
+	cmd, _, _, ports := demoCommand(t)
+	cmd.Stdout = nil
+	pipe, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Process.Signal(syscall.SIGTERM) }) // unless it has ended
+	require.NoError(t, pipe.Close())
+	testcluster.Eventually(t, "the leader", func() error {
+		_, _, code := testcluster.Command(t, "leader", "-address", fmt.Sprintf("127.0.0.1:%d", ports[0]))
+		return testcluster.Expect("exit code", code, 0)
+	})
+
+	require.NoError(t, cmd.Process.Signal(syscall.SIGHUP))
+	require.NoError(t, cmd.Wait())
+	expectFreePorts(t, ports)
+}
+
+func expectFreePorts(t *testing.T, ports []int) {
+	t.Helper()
 	for _, port := range ports {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
