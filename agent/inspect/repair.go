@@ -263,7 +263,11 @@ func (r *repairInquiry) obstacle(host string, job *jobspec.Job) string {
 	case runner == r.runs.Node:
 		return ""
 	case slices.ContainsFunc(r.otherHosts[runner], cannotRepair):
-		return "its confined worker has web.remoteStart: false (use run -at TIME -again on " + runner + ")"
+		command := "run -at TIME -again"
+		if job.Chain != "" {
+			command = "chain retry -at TIME"
+		}
+		return "its confined worker has web.remoteStart: false (use " + command + " on " + runner + ")"
 	case runner == "":
 		return "no node can run the job now"
 	case slices.ContainsFunc(r.otherHosts[runner], func(h health.Host) bool { return h.Down && host != "" }):

@@ -99,7 +99,11 @@ func TestRepairActsOnlyOnTheHostsThatFailed(t *testing.T) {
 func TestRepairPlanSuggestsRunIfOnlyAConfinedWorkerCanStartTheJob(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "web1"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: "export", Schedule: pastSchedule, Command: "false", More: "nodes: [web]"}}
+		return []testcluster.Job{
+			{Name: "export", Schedule: pastSchedule, Command: "false", More: "nodes: [web]"},
+			{Name: "load", Schedule: pastSchedule, Command: "false", More: "nodes: [web]"},
+			{Name: "report", After: "load", Command: "true", More: "nodes: [web]"},
+		}
 	}})
 	voter, closed := c.Nodes[0], c.Nodes[1]
 	closed.Web = "remoteStart: false"
@@ -109,6 +113,8 @@ func TestRepairPlanSuggestsRunIfOnlyAConfinedWorkerCanStartTheJob(t *testing.T) 
 	closed.Start()
 	testcluster.Eventually(t, "the failure on the worker", prints(closed, "exited with code 1", "run", "export", "-at", pastFiring, "-again", "-wait"))
 	testcluster.Eventually(t, "the plan of the voter", prints(voter, "use run -at TIME -again on web1", "repair", "-dry-run"))
+	testcluster.Eventually(t, "the failed round", prints(closed, "exited with code 1", "run", "load", "-at", pastFiring, "-again", "-wait"))
+	testcluster.Eventually(t, "the plan for the round", prints(voter, "use chain retry -at TIME on web1", "repair", "load", "-dry-run"))
 }
 
 func TestRepairOnConfinedWorkers(t *testing.T) {
