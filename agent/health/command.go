@@ -124,6 +124,8 @@ func (s subject) targetOf(c *api.Condition) (host string, forwarded bool) {
 	switch {
 	case s.Alone, c.Code == api.CodeHostDown, c.Code == api.CodeInterrupted, c.Code == api.CodeStranded:
 		return "", false
+	case s.Membership.Confined && !s.PerHost && suggests(c, "repair"): // This node lacks the records for a plan.
+		return s.Membership.someVoter(), false
 	case s.Host != "":
 		host = s.Host
 	case suggests(c, "cancel"):

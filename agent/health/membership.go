@@ -24,6 +24,14 @@ func (m Membership) MajorityLost() bool {
 	return len(m.Missing) > 0 && len(m.Present) < election.Quorum(len(m.Present)+len(m.Missing))
 }
 
+// someVoter returns a voter for the user to ask, by name if one answers.
+func (m Membership) someVoter() string {
+	if len(m.Present) == 0 {
+		return "a voter"
+	}
+	return m.Present[0]
+}
+
 // ifGone returns the advice and the command for a node that may never return.
 func (m Membership) ifGone(node string) (advice, command string) {
 	const gone = "If the node is gone for good"

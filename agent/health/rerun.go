@@ -36,7 +36,8 @@ func (s subject) adviseRepair(f *condition, r api.Rerun, mayHaveRun bool) {
 // isBeyondRepair reports whether only a confined worker can start a job of the cluster. Such a worker lacks the records for a plan.
 func (s subject) isBeyondRepair() bool {
 	host := s.startHost()
-	isConfined := slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Confined })
+	isConfined := host == s.Self && s.Membership.Confined ||
+		slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Confined })
 	return !s.PerHost && isConfined && !s.forwardsTo(host)
 }
 

@@ -35,6 +35,9 @@ var adviceCases = []adviceCase{
 	{"no-remote-start", "confined", "failure", withoutRemoteStart(failingJob(object{})), "on a: yacron2 run j -at"},
 	{"no-remote-start-owner", "voter", "failure", withoutRemoteStart(failingJob(object{"nodes": []string{}})), "on a: yacron2 repair j -from"},
 	{"no-remote-start-step", "worker lease", "failure", withoutRemoteStart(failingJob(object{"after": []string{"first"}})), "yacron2 repair j -from"},
+	{"read-on-the-victim", "confined", "failure", readOnVictim(failingJob(object{})), "on b: yacron2 repair j -from"},
+	{"read-on-the-victim-local", "confined", "failure", readOnVictim(failingJob(object{"clusterPolicy": localPolicy})), "yacron2 repair j -from"},
+	{"read-on-the-victim-no-remote-start", "confined", "failure", readOnVictim(withoutRemoteStart(failingJob(object{}))), "on a: yacron2 run j -at"},
 	{"failure-host-down", "confined", "failure", func(f *fleet) func() {
 		fix := failingJob(object{"clusterPolicy": localPolicy})(f)
 		powerOn := f.powerOff()
@@ -143,6 +146,13 @@ func withoutRemoteStart(cause func(*fleet) func()) func(*fleet) func() {
 	}
 }
 
+func readOnVictim(cause func(*fleet) func()) func(*fleet) func() {
+	return func(f *fleet) func() {
+		f.spare = f.victim
+		return cause(f)
+	}
+}
+
 func loseVictim(f *fleet) func() {
 	f.powerOff()
 	return nil
@@ -153,7 +163,7 @@ func loseMajority(f *fleet) func() {
 	return loseVictim(f)
 }
 
-// TestSuggestedCommandsWork reads each kind of problem on a node that does not have it, and follows the advice.
+// TestSuggestedCommandsWork reads each kind of problem, usually on a node that does not have it, and follows the advice.
 func TestSuggestedCommandsWork(t *testing.T) {
 	testutil.Costly(t)
 	term := newTerminal(t)
