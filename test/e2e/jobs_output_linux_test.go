@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +16,21 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
+
+// killJob kills the job that has written its process ID to pidFile. It waits for the end of that process, because the
+// next agent would adopt a job that is still running.
+func killJob(t *testing.T, pidFile string) {
+	t.Helper()
+	text, err := os.ReadFile(pidFile)
+	testutil.Must(t, err)
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	testutil.Must(t, err)
+	testutil.Must(t, syscall.Kill(-pid, syscall.SIGKILL))
+	testutil.Await(t, "the end of the job", func() bool {
+		stat := testutil.ProcStat(pid)
+		return len(stat) == 0 || stat[0] == "Z"
+	})
+}
 
 // What a job has printed survives a kill of its agent, whether the job survives it too or is lost. The next
 // agent masks the same secrets.
@@ -51,11 +67,7 @@ func TestOutputSurvivesACrash(t *testing.T) {
 		awaitStored(t, a.Node, name)
 	}
 	a.Kill()
-	var pid int
-	text, _ := os.ReadFile(filepath.Join(dir, "lost"))
-	if _, err := fmt.Sscan(string(text), &pid); err != nil || syscall.Kill(-pid, syscall.SIGKILL) != nil {
-		t.Fatalf("cannot kill the job %q: %v", text, err)
-	}
+	killJob(t, filepath.Join(dir, "lost"))
 	a.restart()
 	write(t, filepath.Join(dir, "go"), "", 0o600)
 	for name, want := range map[string]string{"adopted": before.String() + "***\n", "lost": before.String()} {

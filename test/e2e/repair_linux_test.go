@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -15,12 +16,14 @@ import (
 )
 
 // startHeld starts a single agent with the job export, whose runs go on until the returned file is removed. The journal has the
-// start of each run, except for the runs that fail because the file JOURNAL.broken exists.
+// start of each run, except for the runs that fail because the file JOURNAL.broken exists. JOURNAL.pid has the process ID of the
+// latest run.
 func startHeld(t *testing.T) (c *testcluster.Cluster, hold string) {
 	t.Helper()
 	hold, wait := untilGone(t)
 	c = testcluster.New(t, testcluster.Options{Durable: true, Names: []string{"a"}, Jobs: func(j testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: "export", Schedule: pastSchedule, Command: "test ! -e " + string(j) + ".broken && " + j.Write() + " && " + wait}}
+		command := fmt.Sprintf("echo $$ >%s.pid; test ! -e %[1]s.broken && %s && %s", j, j.Write(), wait)
+		return []testcluster.Job{{Name: "export", Schedule: pastSchedule, Command: command}}
 	}})
 	c.Start()
 	c.Nodes[0].AwaitAPI()
@@ -64,6 +67,7 @@ func TestAdvisedRepairOfALostRun(t *testing.T) {
 	n.MustCommand("run", "export", "-at", pastFiring)
 	awaitFirstStart(t, c)
 	n.Kill()
+	killJob(t, string(c.Journal)+".pid")
 	testutil.Must(t, os.Remove(hold))
 	n.Start()
 	testcluster.Eventually(t, "the lost run", prints(n, "it may have run (add -lost)", "repair", "-dry-run"))
