@@ -55,12 +55,13 @@ func (b *recordSet) setOrder(k *record[Run], live bool) {
 		limit = now.Add(ownAheadLimit)
 	}
 	hasHigherNumber := k.replicaID == newest.replicaID && k.number > newest.number
-	justEnded := live && now.Sub(run.FinishedAt) < aheadLimit
+	justEnded := live && now.Sub(run.FinishedAt).Abs() < aheadLimit
 	later := own || hasHigherNumber || justEnded
 	isNewLoss := live && run.Outcome == Lost // a loss may be recorded late
+	// If both runs are in the future, the new run is misdated too, or this node's clock is behind.
+	onlyNewestIsAhead := newest.value.FinishedAt.After(limit) && !run.FinishedAt.After(limit)
 	switch {
-	case run.FinishedAt.After(limit): // The new run is misdated too, or this node's clock is behind.
-	case later && newest.value.FinishedAt.After(limit):
+	case later && onlyNewestIsAhead:
 		run.Order = endOf(newest).UnixMilli() + 1
 	case (later || isNewLoss) && newest.value.Order > now.UnixMilli():
 		run.Order = newest.value.Order // runs with the same Order are sorted by their ends

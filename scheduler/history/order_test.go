@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestRunsOfAFastClockDoNotHideLaterOnes(t *testing.T) {
@@ -122,4 +124,24 @@ func TestRunsOfAnUninformedNodeAreNotHidden(t *testing.T) {
 		}
 		now = now.Add(30 * time.Second)
 	}
+}
+
+// An agent that starts with a slow clock records a lost run with the true times of the previous agent.
+func TestLossRecordedWithASlowClockIsNotHidden(t *testing.T) {
+	var now time.Time
+	o := opener{limits: DefaultLimits(), now: func() time.Time { return now }}
+	h := o.open(t)
+	for _, s := range []struct {
+		clock time.Time
+		run   Run
+	}{
+		{epoch.AddDate(1, 0, 0), Run{ID: "misdated", Outcome: Success, FinishedAt: epoch.AddDate(1, 0, 0)}},
+		{minute(1), Run{ID: "earlier", Outcome: Success, FinishedAt: minute(1)}},
+		{epoch.AddDate(0, 0, -1), Run{ID: "lost", Outcome: Lost, FinishedAt: minute(2)}},
+		{minute(3), Run{ID: "later", Outcome: Success, FinishedAt: minute(3)}},
+	} {
+		now, s.run.Job = s.clock, "j"
+		must(t, h.AddRun(s.run))
+	}
+	assert.Equal(t, []string{"misdated", "earlier", "lost", "later"}, ids(h.ClusterRuns("j", 50)))
 }
