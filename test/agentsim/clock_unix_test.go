@@ -223,3 +223,22 @@ func (n *node) missedOn(host string) (missed []api.Missed) {
 	}
 	return missed
 }
+
+// The clock jumps past the starting deadline while the node writes a grant. The voters then ignore the node's writes, so
+// it releases the grant through the history.
+func TestForbidJobContinuesAfterAClockJumpDuringItsGrant(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	const link = 200 * time.Millisecond
+	job := sharedJob("forbid", object{"concurrencyPolicy": "Forbid"})
+	playJobs(t, places[1], []object{job}, func(f *fleet) {
+		defer f.net.slow(&delay{from: f.victim, by: link})()
+		firing := time.Now().Truncate(sharedPeriod).Add(2 * sharedPeriod)
+		sleep(time.Until(firing) + link/2)
+		f.victim.setClock(day)
+		sleep(3 * time.Minute)
+
+		assert.True(f.t, f.hasLogged("giving up a claim"), "the node should release its grant")
+		_, missed := f.runnersSince("forbid", firing.Add(time.Minute))
+		assert.Empty(f.t, missed, "missed firings later than a minute after the jump")
+	})
+}

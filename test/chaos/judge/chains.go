@@ -195,7 +195,8 @@ func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
 }
 
 // givenUp reports whether a step was missed in a round, was blocked or skipped by an edit, has used its last attempt without
-// success, has a retry that a lost state may have started, or is not retried because it has moved to another chain.
+// success, has a retry that a lost state may have started or whose grant was given up, or is not retried because it has moved to
+// another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
 	if blocked || e.skippedByMove(j, round) || len(e.missed(j, round, anyNode)) > 0 {
@@ -208,7 +209,7 @@ func (e *Evidence) givenUp(j Job, round time.Time) bool {
 		lastAttempt := s.Attempt > j.Retries
 		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
 		endedAndMoved := s.Outcome != "" && e.closedByMove(j, round)
-		return lastAttempt || fenced || endedAndMoved
+		return lastAttempt || fenced || endedAndMoved || e.isReleasedRetry(s)
 	})
 }
 

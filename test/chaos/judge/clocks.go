@@ -1,6 +1,9 @@
 package judge
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // earlyLimit is how long before its firing a Leader job may start while one clock is wrong.
 const earlyLimit = time.Minute
@@ -20,4 +23,10 @@ func earlyStart(e *Evidence) Verdict {
 // hadWrongClock reports whether the clock of a run's agent may have been wrong when it decided to start the run.
 func (e *Evidence) hadWrongClock(r Run) bool {
 	return e.hit(r.Node, r.Start.Add(-slack), r.Start, WrongClock)
+}
+
+// endedWithSlowClock reports whether the clock of a run's agent was behind when the run ended. The delay of a retry
+// counts from the end on that clock.
+func (e *Evidence) endedWithSlowClock(r Run) bool {
+	return slices.ContainsFunc(e.faults(r.Node, r.End, r.End, WrongClock), func(f Fault) bool { return f.Shift < 0 })
 }

@@ -74,10 +74,10 @@ func (e *Evidence) unusedGrants(j Job, before time.Time) (grants []Run) {
 		}
 	}
 	// A node that is cut off or frozen while it writes a grant gives the grant back when it returns. The firing is missed
-	// only then.
+	// only then. If the clock jumps ahead, the node records the miss at once, but with a later date.
 	for _, m := range e.Shown[j.Name].Missed {
 		for _, node := range e.Setup.Nodes {
-			if e.mayHaveHeldGrant(node, m, Cut, Freeze) {
+			if e.mayHaveHeldGrant(node, m, Cut, Freeze, WrongClock) {
 				add(node, m.Firing.Time)
 			}
 		}

@@ -58,3 +58,14 @@ func TestReplaceSkipsOnlyUntilAnUnusedGrantIsGivenUp(t *testing.T) {
 		assert.Equal(t, c.mayBeSkipped, w.mayBeReplaced(w.job("sync"), at(c.firing)), "whether a skip is allowed with %+v", c)
 	}
 }
+
+func TestForbidSkipsWhileANodeWithAFastClockHoldsAGrant(t *testing.T) {
+	for _, c := range []struct {
+		jump, firing float64
+		mayBeSkipped bool
+	}{{60.1, 80, true}, {60.1, 120, false}, {50, 80, false}, {65, 80, false}} {
+		w := healthy().erase("forbid").miss("forbid", "late").shiftClock("b", c.jump, time.Hour)
+		w.Shown["forbid"].Missed[0].At = api.At(at(60).Add(time.Hour))
+		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(c.firing)), "whether a skip is allowed with %+v", c)
+	}
+}

@@ -100,13 +100,35 @@ func (w *world) lose(job string) *world {
 }
 
 // moveDuringRetry adds a step that fails, and a record that its retry was dropped because the step has moved.
-func (w *world) moveDuringRetry() *world {
+func (w *world) moveDuringRetry() *world { return w.abandonRetry("the job was moved to another chain") }
+
+// abandonRetry adds a step that fails, and a record that its retry was dropped at second 64.
+func (w *world) abandonRetry(reason string) *world {
 	w.Jobs = append(w.Jobs, Job{Name: "load", After: []string{"first"}, Retries: 2})
 	w.run("load", "a", 60, 1, 62, 1)
 	w.Shown["load"] = Records{Runs: append(w.Shown["load"].Runs, api.Run{
 		Firing: api.At(at(60)), Attempt: 2, FinishedAt: api.At(at(64)),
-		Outcome: api.OutcomeCancelled, FailReason: "retry abandoned: the job was moved to another chain",
+		Outcome: api.OutcomeCancelled, FailReason: api.NullString("retry abandoned: " + reason),
 	})}
+	return w
+}
+
+// shiftClock adds a fault that shifts the clock of a node from the given second on.
+func (w *world) shiftClock(node string, from float64, by time.Duration) *world {
+	w.fault(WrongClock, from, 90, node).lastFault().Shift = by
+	return w
+}
+
+// retryEarly lets a job fail on node a, and starts the retry without the delay.
+func (w *world) retryEarly() *world {
+	w.erase("flaky").run("flaky", "a", 60, 1, 60, 1)
+	w.run("flaky", "b", 60, 2, 61.5, 0)
+	return w
+}
+
+// reportLossWithoutID records a run on node a as lost, and lets node b report that at second 70 under a different ID.
+func (w *world) reportLossWithoutID() *world {
+	w.lose("tick").Reports[0] = Report{At: at(70), Sender: "b", Hook: onFailure, Job: "tick", Firing: at(60), RunID: "guess", Lost: true}
 	return w
 }
 
@@ -278,6 +300,10 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 				Firing: api.At(at(60)), Attempt: 2, FinishedAt: api.At(at(61)), Outcome: api.OutcomeCancelled, FailReason: "a user cancelled it",
 			})}
 		}},
+		{"wrong-retry", func(w *world) { w.retryEarly() }},
+		{"wrong-retry", func(w *world) { w.retryEarly().shiftClock("a", 60.5, time.Hour) }},
+		{"wrong-retry", func(w *world) { w.retryEarly().shiftClock("a", 62, -time.Hour) }},
+		{"wrong-retry", func(w *world) { w.retryEarly().shiftClock("c", 60.5, -time.Hour) }},
 		{"unrecorded-firing", func(w *world) { w.erase("tick").fault(Kill, 59, 70, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
 		{"not-run-on-node", func(w *world) { w.Jobs[0].Policy = EveryNode }},
@@ -319,6 +345,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"chain-stalled", func(w *world) { w.erase("ship") }},
 		{"chain-stalled", func(w *world) { w.moveDuringRetry() }}, // without a reload
 		{"chain-stalled", func(w *world) { w.moveDuringRun() }},
+		{"chain-stalled", func(w *world) { w.abandonRetry(releasedGrant).fault(Freeze, 50, 55, "b") }},
 		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship") }},    // without a reload
 		{"chain-stalled", func(w *world) { w.erase("ship").move("ship", 61) }}, // without a record
 		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship").move("tidy", 61) }},
@@ -337,6 +364,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"repeated-report", func(w *world) { w.Reports = append(w.Reports, w.Reports[0]) }},
 		{"missing-report", func(w *world) { w.Reports = w.Reports[1:] }},
 		{"missing-report", func(w *world) { w.fault(Wipe, 70, 80, "a").Reports = w.Reports[1:] }},
+		{"missing-report", func(w *world) { w.reportLossWithoutID().fault(PowerOff, 60.5, 75, "a") }},
 		{"false-alarm", func(w *world) { w.late(90, false) }},
 		{"false-alarm", func(w *world) { w.late(30, true) }},
 		{"repeated-alarm", func(w *world) { w.late(30, false).late(31, false) }},
@@ -379,6 +407,9 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a record without the reserve": func(w *world) { delete(w.withoutReserve().Shown, "tick") },
 		"a released grant":             func(w *world) { w.erase("all").miss("all", releasedGrant).fault(Cut, 60.2, 75, "b") },
 		"a released PreferLeader job":  func(w *world) { w.erase("prefer").miss("prefer", releasedGrant).fault(Cut, 60.2, 75, "b") },
+		"a released retry":             func(w *world) { w.abandonRetry(releasedGrant).fault(Freeze, 63, 64, "b") },
+		"a retry after a slow clock":   func(w *world) { w.retryEarly().shiftClock("a", 60.5, -time.Hour) },
+		"a loss without the run's ID":  func(w *world) { w.reportLossWithoutID().fault(Wipe, 60.5, 75, "a") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },

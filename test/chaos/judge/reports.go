@@ -140,10 +140,10 @@ func missingReport(e *Evidence) Verdict {
 }
 
 // reportsLossWithoutID reports whether a message is about a lost run whose ID the sender could not know, because the
-// record of the start was lost with a dataDir.
+// run's node lost its dataDir before the record of the start reached the sender.
 func (e *Evidence) reportsLossWithoutID(m Report, s api.Run) bool {
 	sameLoss := m.Lost && s.Outcome == api.OutcomeLost && !m.Firing.IsZero() && m.Firing.Equal(s.Firing.Time)
-	return sameLoss && e.killedByDeployment(s.Node, s.StartedAt.Time, m.At)
+	return sameLoss && e.hit(s.Node, s.StartedAt.Time, m.At, Wipe)
 }
 
 func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {

@@ -244,7 +244,7 @@ func wrongRetry(e *Evidence) Verdict {
 			v.run(r, "follows an attempt that did not fail")
 		case before[0].Exit == j.FinalCode:
 			v.run(r, "follows exit code %d, which is final", j.FinalCode)
-		case r.Start.Before(before[0].End.Add(RetryDelay)):
+		case r.Start.Before(before[0].End.Add(RetryDelay)) && !e.endedWithSlowClock(before[0]):
 			v.run(r, "does not wait after the failure at %s", before[0].End)
 		case !e.inChain(j) && j.OnMissed == "":
 			// A frozen agent sees the failure late.

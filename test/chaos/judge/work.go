@@ -118,11 +118,23 @@ func notRunOnNode(e *Evidence) Verdict {
 	return v
 }
 
+const (
+	// releasedText is part of the reason of work whose grant was given up.
+	releasedText = "was about to start it"
+	// releaseDelay is how long a node tries to write before it gives up a grant.
+	releaseDelay = 5 * time.Second
+)
+
 // isReleasedGrant reports whether a node has given up the grant of a firing, and a fault explains that. No firing is granted
 // twice, so such a firing is not caught up.
 func (e *Evidence) isReleasedGrant(m api.Missed) bool {
-	const releaseDelay = 5 * time.Second
-	return strings.Contains(m.Reason, "was about to start it") && e.hit(anyNode, m.Firing.Time, m.Firing.Add(releaseDelay), silences...)
+	return strings.Contains(m.Reason, releasedText) && e.hit(anyNode, m.Firing.Time, m.Firing.Add(releaseDelay), silences...)
+}
+
+// isReleasedRetry is like isReleasedGrant for the record of a retry. No further attempt follows.
+func (e *Evidence) isReleasedRetry(s api.Run) bool {
+	isReleased := s.Outcome == api.OutcomeCancelled && strings.Contains(string(s.FailReason), releasedText)
+	return isReleased && e.hit(anyNode, s.FinishedAt.Add(-releaseDelay), s.FinishedAt.Time, silences...)
 }
 
 // noCatchUp checks onMissed: run-all runs every firing that certainly has not run, and run-once a later one.
