@@ -78,9 +78,7 @@ func (d *demo) run(ctx context.Context) error {
 		if i > 0 && i < voters-1 {
 			continue // the second node gets its vote with the third
 		}
-		if leader, err = d.awaitLeader(ctx, agents); ctx.Err() != nil {
-			return nil // Ctrl-C
-		} else if err != nil {
+		if leader, err = d.awaitLeader(ctx, agents); err != nil {
 			return err
 		}
 	}

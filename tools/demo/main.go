@@ -44,7 +44,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "demo:", err)
 		return 2
 	}
-	if err := d.run(ctx); err != nil {
+	// A step that fails because the user has stopped the demo is not an error.
+	if err := d.run(ctx); err != nil && ctx.Err() == nil {
 		fmt.Fprintln(stderr, "demo:", err)
 		return 1
 	}
