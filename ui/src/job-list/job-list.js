@@ -613,7 +613,7 @@ export class JobList extends HTMLElement {
     const above = -this.#rowsAt.getBoundingClientRect().top;
     const [from, to] = [above - margin, above + innerHeight + margin];
     let first = 0;
-    for (let last = this.#items.length; first < last; ) {
+    for (let last = this.#items.length; first < last;) {
       const middle = (first + last) >> 1;
       const item = /** @type {Item} */ (this.#items[middle]);
       if (item.top + item.height < from) {
