@@ -12,7 +12,7 @@
 #
 ARG PROGRAM=bin
 
-FROM golang:1.26 AS source
+FROM golang:1.27 AS source
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /yacron2 . \

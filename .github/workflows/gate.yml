@@ -24,7 +24,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # Tests create namespaces, mounts and cgroups, and expect that orphans are reaped.
       options: --privileged --cgroupns=host --init
     steps:

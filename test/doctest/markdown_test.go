@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/text"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -36,26 +36,26 @@ func readBlocks(t *testing.T, page string) []block {
 	testutil.Must(t, err)
 	var blocks []block
 	var next block
-	testutil.Must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if !entering || n.Type() != ast.TypeBlock {
+	testutil.Must(t, ast.Walk(parser.New().Parse(source), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if !entering {
 			return ast.WalkContinue, nil
 		}
-		next.text = string(n.Lines().Value(source))
 		switch n := n.(type) {
 		case *ast.Heading:
-			next.heading = next.text
+			next.heading = text.NewLinesFromSegments(n.Source()).Str(source)
 		case *ast.HTMLBlock:
-			if m := printsComment.FindStringSubmatch(next.text); m != nil {
+			if m := printsComment.FindStringSubmatch(n.Value.Str(source)); m != nil {
 				next.prints = regexp.MustCompile("(?s)" + m[1])
 			}
-			if m := exitCodeComment.FindStringSubmatch(next.text); m != nil {
+			if m := exitCodeComment.FindStringSubmatch(n.Value.Str(source)); m != nil {
 				next.exitCode, err = strconv.Atoi(m[1])
 				testutil.Must(t, err)
 			}
 		case *ast.CodeBlock:
-			next.language = "sh"
-		case *ast.FencedCodeBlock:
-			next.language = string(n.Language(source))
+			next.text, next.language = n.Value.Str(source), "sh"
+			if n.CodeBlockKind == ast.CodeBlockKindFenced {
+				next.language, _ = n.Language(source)
+			}
 		}
 		if next.language != "" {
 			blocks, next = append(blocks, next), block{heading: next.heading}

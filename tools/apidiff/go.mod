@@ -1,7 +1,7 @@
 // The pinned apidiff, apart from the agent's own modules.
 module github.com/yacron2/yacron2/tools/apidiff
 
-go 1.26.0
+go 1.27.0
 
 tool golang.org/x/exp/cmd/apidiff
 

@@ -3,11 +3,13 @@ package main
 import (
 	"fmt"
 	"html"
+	"io"
 
-	"github.com/yuin/goldmark/ast"
-	extast "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/renderer"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	extast "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/renderer"
+	htmlrenderer "github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 
 	"github.com/yacron2/yacron2/tools/hclform"
 )
@@ -15,39 +17,42 @@ import (
 // blocks renders highlighted code, tabs for one example in several languages, and scrollable tables.
 type blocks struct{ tabs int }
 
-// RegisterFuncs registers the renderers of the block types that the site customises.
-func (b *blocks) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
-	r.Register(ast.KindFencedCodeBlock, b.fenced)
-	r.Register(ast.KindCodeBlock, b.indented)
-	r.Register(ast.KindHeading, b.heading)
-	r.Register(ast.KindHTMLBlock, skip) // comments for test/doctest and the search
-	r.Register(extast.KindTable, b.table)
-}
-
-func skip(util.BufWriter, []byte, ast.Node, bool) (ast.WalkStatus, error) {
-	return ast.WalkSkipChildren, nil
-}
-
-func (b *blocks) indented(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
-	if entering {
-		fmt.Fprintf(w, "<pre tabindex=\"0\"><code>%s</code></pre>\n", coloured("sh", lines(n, source)))
+// renderers returns the renderers of the block types that the site customises.
+func (b *blocks) renderers() map[ast.NodeKind]htmlrenderer.NodeRenderer {
+	return map[ast.NodeKind]htmlrenderer.NodeRenderer{
+		ast.KindCodeBlock: htmlrenderer.NodeRendererFunc(b.code),
+		ast.KindHeading:   htmlrenderer.NodeRendererFunc(b.heading),
+		ast.KindHTMLBlock: htmlrenderer.NodeRendererFunc(skip), // comments for test/doctest and the search
+		extast.KindTable:  htmlrenderer.NodeRendererFunc(b.table),
 	}
+}
+
+func skip(io.Writer, []byte, ast.Node, bool, renderer.Context) (ast.WalkStatus, error) {
 	return ast.WalkSkipChildren, nil
 }
 
 // form is an example in one language.
 type form struct{ language, code string }
 
-// fenced renders a code block together with its equivalents in other languages: those that follow it
+func formOf(block *ast.CodeBlock, source []byte) form {
+	language, _ := block.Language(source)
+	return form{language, block.Value.Str(source)}
+}
+
+// code renders a code block together with its equivalents in other languages: those that follow it
 // directly, and the generated HCL form of a YAML configuration.
-func (b *blocks) fenced(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
-	block, ok := n.(*ast.FencedCodeBlock)
+func (b *blocks) code(w io.Writer, source []byte, n ast.Node, entering bool, _ renderer.Context) (ast.WalkStatus, error) {
+	block, ok := n.(*ast.CodeBlock)
 	if !entering || !ok || joins(block, source) {
 		return ast.WalkSkipChildren, nil
 	}
-	forms := []form{{string(block.Language(source)), lines(block, source)}}
+	forms := []form{formOf(block, source)}
+	if block.CodeBlockKind == ast.CodeBlockKindIndented {
+		fmt.Fprintf(w, "<pre tabindex=\"0\"><code>%s</code></pre>\n", coloured("sh", forms[0].code))
+		return ast.WalkSkipChildren, nil
+	}
 	for next := follower(block); next != nil && joins(next, source); next = follower(next) {
-		forms = append(forms, form{string(next.Language(source)), lines(next, source)})
+		forms = append(forms, formOf(next, source))
 	}
 	if last := forms[len(forms)-1]; last.language == "yaml" {
 		// Other YAML, such as a manifest, has no such form. tools/confdoc finds broken examples.
@@ -76,18 +81,18 @@ func (b *blocks) fenced(w util.BufWriter, source []byte, n ast.Node, entering bo
 	return ast.WalkSkipChildren, nil
 }
 
-func (f form) write(w util.BufWriter) {
+func (f form) write(w io.Writer) {
 	fmt.Fprintf(w, "<pre tabindex=\"0\" class=\"language-%s\"><code>%s</code></pre>\n",
 		html.EscapeString(f.language), coloured(f.language, f.code))
 }
 
 // joins reports whether a block is an equivalent of the one before it. The order is crontab, YAML, HCL.
-func joins(n *ast.FencedCodeBlock, source []byte) bool {
-	before, ok := previous(n).(*ast.FencedCodeBlock)
+func joins(n *ast.CodeBlock, source []byte) bool {
+	before, ok := previous(n).(*ast.CodeBlock)
 	if !ok {
 		return false
 	}
-	pair := string(before.Language(source)) + " " + string(n.Language(source))
+	pair := formOf(before, source).language + " " + formOf(n, source).language
 	return pair == "crontab yaml" || pair == "yaml hcl"
 }
 
@@ -100,12 +105,12 @@ func previous(n ast.Node) ast.Node {
 	return n
 }
 
-func follower(n ast.Node) *ast.FencedCodeBlock {
+func follower(n ast.Node) *ast.CodeBlock {
 	next := n.NextSibling()
 	for next != nil && next.Kind() == ast.KindHTMLBlock {
 		next = next.NextSibling()
 	}
-	block, _ := next.(*ast.FencedCodeBlock)
+	block, _ := next.(*ast.CodeBlock)
 	return block
 }
 
@@ -114,13 +119,13 @@ func languageName(language string) string {
 }
 
 // heading adds to each heading a link to itself.
-func (b *blocks) heading(w util.BufWriter, _ []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
+func (b *blocks) heading(w io.Writer, source []byte, n ast.Node, entering bool, _ renderer.Context) (ast.WalkStatus, error) {
 	h, ok := n.(*ast.Heading)
 	if !ok {
 		return ast.WalkContinue, nil
 	}
-	id, _ := h.AttributeString("id")
-	name, _ := id.([]byte)
+	id, _ := h.Attribute("id")
+	name := id.Value(source)
 	switch {
 	case entering:
 		fmt.Fprintf(w, "<h%d id=\"%s\">", h.Level, name)
@@ -133,7 +138,7 @@ func (b *blocks) heading(w util.BufWriter, _ []byte, n ast.Node, entering bool) 
 }
 
 // table makes a table scroll if it is wider than the page.
-func (b *blocks) table(w util.BufWriter, _ []byte, _ ast.Node, entering bool) (ast.WalkStatus, error) {
+func (b *blocks) table(w io.Writer, _ []byte, _ ast.Node, entering bool, _ renderer.Context) (ast.WalkStatus, error) {
 	if entering {
 		fmt.Fprint(w, "<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-label=\"Table\"><table>\n")
 	} else {
@@ -145,16 +150,15 @@ func (b *blocks) table(w util.BufWriter, _ []byte, _ ast.Node, entering bool) (a
 // labelCells gives each cell the heading of its column. On a phone, the cells of a row are stacked, each below that heading.
 func labelCells(table *extast.Table, source []byte) {
 	header := table.FirstChild()
-	for row := header.NextSibling(); row != nil; row = row.NextSibling() {
+	body := header.NextSibling()
+	if body == nil {
+		return
+	}
+	for row := body.FirstChild(); row != nil; row = row.NextSibling() {
 		column := header.FirstChild()
 		for cell := row.FirstChild(); cell != nil && column != nil; cell = cell.NextSibling() {
-			cell.SetAttributeString("data-column", plain(column, source))
+			cell.SetAttribute("data-column", text.NewMultiLineValueFromString(plain(column, source), text.IdentityDecoder))
 			column = column.NextSibling()
 		}
 	}
-}
-
-// lines is the text of a block of code.
-func lines(n ast.Node, source []byte) string {
-	return string(n.Lines().Value(source))
 }

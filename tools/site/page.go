@@ -8,14 +8,12 @@ import (
 	"path"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	extast "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/renderer"
-	"github.com/yuin/goldmark/text"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	extast "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 )
 
 // page is one page of the website.
@@ -39,12 +37,7 @@ type head struct{ ID, Text string }
 // newPage makes a page of a Markdown text.
 func newPage(to, source string, markdown []byte) (*page, error) {
 	p := &page{path: to, source: source, anchors: map[string]bool{"content": true}} // of the template
-	md := goldmark.New(
-		goldmark.WithExtensions(extension.Table, extension.Strikethrough),
-		goldmark.WithParserOptions(parser.WithAutoHeadingID()),
-		goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(&blocks{}, 100))),
-	)
-	doc := md.Parser().Parse(text.NewReader(markdown))
+	doc := parser.New(parser.WithExtensions(extension.TableParser, extension.StrikethroughParser), parser.WithAutoHeadingID()).Parse(markdown)
 	if err := ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
@@ -57,7 +50,11 @@ func newPage(to, source string, markdown []byte) (*page, error) {
 		return nil, fmt.Errorf("%s: no title", source)
 	}
 	var b bytes.Buffer
-	if err := md.Renderer().Render(&b, markdown, doc); err != nil {
+	renderer := html.New(
+		html.WithExtensions(extension.TableHTMLRenderer, extension.StrikethroughHTMLRenderer),
+		html.WithNodeRenderers(new(blocks).renderers()),
+	)
+	if err := renderer.Render(&b, markdown, doc); err != nil {
 		return nil, fmt.Errorf("%s: %w", source, err)
 	}
 	p.body = template.HTML(b.String()) //nolint:gosec // made of this source tree's own pages, where raw HTML is dropped
@@ -69,12 +66,12 @@ func (p *page) take(n ast.Node, source []byte) error {
 	p.index(n, source)
 	switch n := n.(type) {
 	case *ast.Heading:
-		id, _ := n.AttributeString("id")
-		name, ok := id.([]byte)
+		id, ok := n.Attribute("id")
 		if !ok {
 			return errors.New("a heading without an id")
 		}
-		p.anchors[string(name)] = true
+		name := id.Value(source)
+		p.anchors[name] = true
 		title := plain(n, source)
 		switch {
 		case n.Level == 1 && p.title != "":
@@ -84,9 +81,9 @@ func (p *page) take(n ast.Node, source []byte) error {
 		case p.title == "":
 			return fmt.Errorf("%q stands before the title", title)
 		case n.Level == 2:
-			p.heads = append(p.heads, head{string(name), title})
+			p.heads = append(p.heads, head{name, title})
 		}
-		p.sections = append(p.sections, section{Page: p.title, Heading: title, Href: p.path + "#" + string(name)})
+		p.sections = append(p.sections, section{Page: p.title, Heading: title, Href: p.path + "#" + name})
 	case *ast.Paragraph:
 		if p.summary == "" {
 			p.summary = plain(n, source)
@@ -97,17 +94,17 @@ func (p *page) take(n ast.Node, source []byte) error {
 		if plain(n, source) == "" {
 			return errors.New("an image without a text for those who don't see it")
 		}
-		target := p.target(string(n.Destination))
+		target := p.target(n.Destination.Value(source))
 		p.links = append(p.links, target)
-		n.Destination = []byte(target)
+		n.Destination = text.NewSingleLineValueFromString(target, text.IdentityDecoder)
 	case *ast.Link:
-		target := string(n.Destination)
+		target := n.Destination.Value(source)
 		if strings.Contains(target, "://") || strings.HasPrefix(target, "mailto:") {
 			return nil
 		}
 		target = p.target(target)
 		p.links = append(p.links, target)
-		n.Destination = []byte(target)
+		n.Destination = text.NewSingleLineValueFromString(target, text.IdentityDecoder)
 	}
 	return nil
 }
@@ -149,9 +146,15 @@ func relative(from, to string) string {
 func plain(n ast.Node, source []byte) string {
 	var b strings.Builder
 	_ = ast.Walk(n, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // it never fails
-		if t, ok := n.(*ast.Text); ok && entering {
-			b.Write(t.Segment.Value(source))
-			if t.SoftLineBreak() {
+		if !entering {
+			return ast.WalkContinue, nil
+		}
+		switch n := n.(type) {
+		case *ast.CodeSpan:
+			b.WriteString(n.Value.Value(source))
+		case *ast.Text:
+			b.WriteString(n.Value.Value(source))
+			if n.SoftLineBreak() {
 				b.WriteByte(' ')
 			}
 		}

@@ -4,7 +4,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/v2/ast"
+	extast "github.com/yuin/goldmark/v2/extension/ast"
 )
 
 // searchPage is the source of search.html. The template adds the index and theme/search.js.
@@ -25,20 +26,20 @@ var keywordsComment = regexp.MustCompile(`^<!-- keywords: (.*) -->`)
 
 // index adds the text of a block to the page's last section.
 func (p *page) index(n ast.Node, source []byte) {
-	if len(p.sections) == 0 || n.Type() != ast.TypeBlock {
+	if len(p.sections) == 0 {
 		return
 	}
 	last := &p.sections[len(p.sections)-1]
 	var text string
-	switch {
-	case n.Kind() == ast.KindHTMLBlock:
-		if match := keywordsComment.FindStringSubmatch(lines(n, source)); match != nil {
+	switch n := n.(type) {
+	case *ast.HTMLBlock:
+		if match := keywordsComment.FindStringSubmatch(n.Value.Str(source)); match != nil {
 			last.Keywords = match[1]
 		}
 		return
-	case n.Kind() == ast.KindCodeBlock || n.Kind() == ast.KindFencedCodeBlock:
-		text = lines(n, source)
-	case n.Kind() != ast.KindHeading && n.HasChildren() && n.FirstChild().Type() == ast.TypeInline:
+	case *ast.CodeBlock:
+		text = n.Value.Str(source)
+	case *ast.Paragraph, *extast.TableCell:
 		text = plain(n, source)
 	default:
 		return

@@ -1,12 +1,12 @@
 // Other schedulers, which "make peers" measures beside the agent.
 module github.com/yacron2/yacron2/tools/supercronic
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/aptible/supercronic
 
 require (
-	github.com/aptible/supercronic v0.2.48 // indirect
+	github.com/aptible/supercronic v0.2.49 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/certifi/gocertifi v0.0.0-20210507211836-431795d63e8d // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
@@ -19,7 +19,7 @@ require (
 	github.com/prometheus/client_model v0.6.2 // indirect
 	github.com/prometheus/common v0.70.1 // indirect
 	github.com/prometheus/procfs v0.21.1 // indirect
-	github.com/sirupsen/logrus v1.9.4 // indirect
+	github.com/sirupsen/logrus v1.10.0 // indirect
 	golang.org/x/sys v0.47.0 // indirect
-	google.golang.org/protobuf v1.36.11 // indirect
+	google.golang.org/protobuf v1.36.12 // indirect
 )
