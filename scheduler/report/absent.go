@@ -1,6 +1,12 @@
 package report
 
-import "github.com/nikolalohinski/gonja/v2/exec"
+import (
+	"strings"
+
+	gonja "github.com/nikolalohinski/gonja/v2/config"
+	"github.com/nikolalohinski/gonja/v2/exec"
+	"github.com/nikolalohinski/gonja/v2/tokens"
+)
 
 // none is Jinja2's None: it prints as None, is false, and has undefined attributes. undefined is a
 // missing value and prints as nothing. The engine's nil cannot replace them, because reading its
@@ -19,6 +25,26 @@ func (undefined) String() string                          { return "" }
 func (undefined) GetAttribute(string) (*exec.Value, bool) { return exec.AsValue(undefined(nil)), true }
 func (undefined) GetItem(any) (*exec.Value, bool)         { return exec.AsValue(undefined(nil)), true }
 func (undefined) MarshalJSON() ([]byte, error)            { return []byte("null"), nil }
+
+// noneVariable is a variable of the type none. Its name is as long as the literal that it replaces.
+const noneVariable = "_nil"
+
+// replaceNone replaces the literal none in a template with noneVariable, so that stderr == none holds without output.
+// The literal would be the engine's nil, which equals only itself.
+func replaceNone(text string) string {
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text) // as the lexer does before it counts positions
+	replaced := []byte(text)
+	var previous tokens.Type
+	for stream := tokens.LexAll(text, gonja.New()); !stream.End() && !stream.IsError(); stream.Next() {
+		token := stream.Current()
+		namesTestOrAttribute := previous == tokens.Is || previous == tokens.Not || previous == tokens.Dot
+		if token.Type == tokens.Name && token.Val == "none" && !namesTestOrAttribute {
+			copy(replaced[token.Pos:], noneVariable)
+		}
+		previous = token.Type
+	}
+	return string(replaced)
+}
 
 // variables exposes the entries of a map as template attributes. A missing entry is undefined.
 type variables map[string]string
@@ -42,7 +68,7 @@ func isNone(v *exec.Value) bool {
 
 func isUndefined(v *exec.Value) bool {
 	_, ok := v.Interface().(undefined)
-	return ok
+	return ok || v.IsUndefined()
 }
 
 // adapt makes the engine's filters and tests recognise none and undefined.
@@ -55,8 +81,10 @@ func adapt(filters *exec.FilterSet, tests *exec.TestSet) {
 				case !isUndefined(in) && !isNone(in):
 				case name == "trim" || name == "indent": // the other filters for text convert their input themselves
 					in = exec.AsValue(in.String())
-				case isUndefined(in) || name == "tojson":
+				case name == "tojson":
 					in = exec.AsValue(nil)
+				case isUndefined(in):
+					in = exec.UndefinedValue(false, "")
 				}
 				return original(e, in, params)
 			},

@@ -42,7 +42,7 @@ func compile(text string) (t *compiledTemplate, err error) {
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := exec.NewTemplate("template", gonja.New(), &source{text: text}, env)
+	compiled, err := exec.NewTemplate("template", gonja.New(), &source{text: replaceNone(text)}, env)
 	if err != nil {
 		if inner := errors.Unwrap(err); inner != nil {
 			err = inner // the outer error repeats the whole template
@@ -62,6 +62,7 @@ func (t *compiledTemplate) render(variables map[string]any) (text string, err er
 	for _, name := range t.names {
 		data[name] = undefined(nil)
 	}
+	data[noneVariable] = none(nil)
 	for name, value := range variables {
 		if value == nil {
 			value = none(nil)
