@@ -27,7 +27,8 @@ const (
 // ErrContent means that an archive is not the one that was signed.
 var ErrContent = errors.New("the files do not match the signed hash")
 
-// Pack returns the archive of some files. Equal files give equal archives.
+// Pack returns the archive of some files. Equal files give equal archives, unless a new version of Go compresses them
+// differently.
 func Pack(files map[string][]byte) ([]byte, error) {
 	var archive bytes.Buffer
 	z := gzip.NewWriter(&archive)
