@@ -3,6 +3,7 @@ package agent
 import (
 	"bytes"
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -149,9 +150,7 @@ func (a *testAgent) request(method, path string, header http.Header) (*http.Resp
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	for name, values := range header {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, header)
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		a.t.Fatal(err)

@@ -48,9 +48,7 @@ func (x *contractRun) exchange(transport *http.Transport, method, path string, h
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	for name, values := range header {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, header)
 	resp, err := transport.RoundTrip(req)
 	require.NoError(x.t, err, "sending %s %s", method, path)
 	defer func() { _ = resp.Body.Close() }()

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -127,9 +128,7 @@ func (m *member) writeCluster(change map[string]string) {
 		"peers": "[{host: \"" + strings.Join(m.peers, "\"}, {host: \"") + "\"}]",
 	}
 	for _, more := range []map[string]string{m.keys, change} {
-		for key, value := range more {
-			keys[key] = value
-		}
+		maps.Copy(keys, more)
 	}
 	text := "cluster:\n"
 	for key, value := range keys {
@@ -141,9 +140,7 @@ func (m *member) writeCluster(change map[string]string) {
 // change changes keys of the cluster section for good and reloads.
 func (m *member) change(keys map[string]string) {
 	m.t.Helper()
-	for key, value := range keys {
-		m.keys[key] = value
-	}
+	maps.Copy(m.keys, keys)
 	m.writeCluster(nil)
 	require.NoError(m.t, m.Reload(m.t.Context()), "reloading %s", m.name)
 }

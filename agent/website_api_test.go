@@ -59,7 +59,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 			t.Errorf("%s is not on the page", name)
 		}
 	}
-	for _, cell := range strings.Split(page, "`") {
+	for cell := range strings.SplitSeq(page, "`") {
 		name, _, _ := strings.Cut(cell, "{")
 		isSeries := strings.HasPrefix(name, "yacron2_") && !strings.ContainsAny(name, " \n")
 		if isSeries {

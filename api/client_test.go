@@ -217,8 +217,7 @@ func TestClientUnreachable(t *testing.T) {
 		if !strings.HasPrefix(err.Error(), "cannot reach an agent at "+address+": ") {
 			t.Errorf("%s: the error reads %q", address, err)
 		}
-		var op *net.OpError
-		if !errors.As(err, &op) {
+		if _, ok := errors.AsType[*net.OpError](err); !ok {
 			t.Errorf("%s: the cause is lost: %v", address, err)
 		}
 	}

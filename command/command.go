@@ -92,7 +92,7 @@ const helpWidth = 80
 // wrap breaks text into indented lines.
 func wrap(text, indent string) string {
 	var lines []string
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= helpWidth {
 			lines[last] += " " + word
 		} else {

@@ -138,7 +138,7 @@ func (l *Loop) Continue(at Time) {
 func (l *Loop) touch(key string) *trackedChain {
 	t := l.chains[key]
 	if t == nil {
-		t = &trackedChain{trackedKey: trackedKey{key: key, changed: true}, chain: removedChain(key, l.agent.Started, Timetable{})}
+		t = &trackedChain{key: key, changed: true, chain: removedChain(key, l.agent.Started, Timetable{})}
 		i, _ := slices.BinarySearchFunc(l.ordered, t, compareKeys)
 		l.ordered = slices.Insert(l.ordered, i, t)
 		l.chains[key] = t

@@ -32,7 +32,7 @@ type trackedSlots struct {
 }
 
 func newTrackedSlots() trackedSlots {
-	return trackedSlots{trackedKey: trackedKey{key: SlotsKey}, running: make(Slots), waiting: make(map[string][]Ticket)}
+	return trackedSlots{key: SlotsKey, running: make(Slots), waiting: make(map[string][]Ticket)}
 }
 
 // keepWhileRunning keeps the slots of a run until releaseSlots.

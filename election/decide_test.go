@@ -136,7 +136,7 @@ func TestDecideReboot(t *testing.T) {
 func TestDecideNamesFewOfManyConflicts(t *testing.T) {
 	v := converged("yacron-a", abc, func(s *State) {
 		var ghosts []Member
-		for _, c := range strings.Split("abcdefghij", "") {
+		for c := range strings.SplitSeq("abcdefghij", "") {
 			ghosts = append(ghosts, Member{NodeName: "ghost-" + c, InstanceID: "1"}, Member{NodeName: "ghost-" + c, InstanceID: "2"})
 		}
 		s.Peers[0].Members = append(ghosts, s.Peers[0].Members...)

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"container/list"
+	"slices"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -64,8 +65,8 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	if e == nil {
 		return nil, "", false
 	}
-	for i := len(e.activeRuns) - 1; i >= 0; i-- {
-		if active := e.activeRuns[i]; active.process != nil {
+	for _, active := range slices.Backward(e.activeRuns) {
+		if active.process != nil {
 			return active.process.Log(), active.record.ID, true
 		}
 	}

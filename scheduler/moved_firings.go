@@ -30,5 +30,5 @@ func (f firings) MovesSince(old core.Timetable) core.Moves {
 }
 
 func firingsIn(p schedule.Period) core.Firings {
-	return core.Firings{Span: core.Span{First: core.TimeOf(p.First), Last: core.TimeOf(p.Last)}, Count: p.Count}
+	return core.Firings{First: core.TimeOf(p.First), Last: core.TimeOf(p.Last), Count: p.Count}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -117,9 +118,7 @@ func TestNothingInline(t *testing.T) {
 // get asks the site for a file.
 func get(method, name string, header http.Header, override func(http.Header)) *http.Response {
 	r := httptest.NewRequest(method, "/ui/"+name, nil)
-	for key, values := range header {
-		r.Header[key] = values
-	}
+	maps.Copy(r.Header, header)
 	w := httptest.NewRecorder()
 	Serve(w, r, name, override)
 	return w.Result()

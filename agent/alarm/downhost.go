@@ -61,7 +61,7 @@ func (w *hookWatcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) 
 		if job.SwitchedOff() || !w.isHostOf(job, m, len(runs) > 0) {
 			continue
 		}
-		j := &downJob{watchedJob: watchedJob{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.History.RunsSince(name)}
+		j := &downJob{job: job, timesSum: job.TimesSum(), splay: delays[name], floor: w.cfg.History.RunsSince(name)}
 		for _, r := range runs {
 			j.state.LastActive = timing.Later(j.state.LastActive, r.FinishedAt)
 			if r.Outcome == history.Success {

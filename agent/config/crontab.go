@@ -114,7 +114,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 	} else if !bytes.Contains(src.text, []byte("\n")) {
 		src.text = unixLines(src.text)
 	}
-	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{variables: &node{kind: mapping}, environment: &node{kind: list}}}
+	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, variables: &node{kind: mapping}, environment: &node{kind: list}}
 	if kind == configCrontab {
 		r.ambiguities, r.otherZone = jr.ambiguities, jr.host.zoneOtherThanUTC()
 	}

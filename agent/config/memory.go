@@ -56,7 +56,7 @@ func freeMemory(root fs.FS, goLimit int64) int64 {
 		mapped, resident = number(pages[0])*size, number(pages[1])*size
 	}
 	limit := goLimit
-	for _, line := range strings.Split(read("proc/self/cgroup"), "\n") {
+	for line := range strings.SplitSeq(read("proc/self/cgroup"), "\n") {
 		if group, ok := strings.CutPrefix(line, "0::/"); ok {
 			for group = path.Clean(group); ; group = path.Dir(group) {
 				limit = min(limit, number(read(path.Join("sys/fs/cgroup", group, "memory.max"))))

@@ -183,9 +183,8 @@ func zoneOf(localtime, timezone string) (string, error) {
 
 // afterZoneinfo cuts the folder of the zone database off a path.
 func afterZoneinfo(path string) string {
-	if i := strings.LastIndex(path, "/zoneinfo/"); i >= 0 {
-		path = path[i+len("/zoneinfo/"):]
-		path = strings.TrimPrefix(strings.TrimPrefix(path, "posix/"), "right/")
+	if _, zone, found := strings.CutLast(path, "/zoneinfo/"); found {
+		return strings.TrimPrefix(strings.TrimPrefix(zone, "posix/"), "right/")
 	}
 	return path
 }

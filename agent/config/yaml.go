@@ -82,8 +82,8 @@ func explainYAML(src *source, err error) Diagnostic {
 		at.column = int32(len(line)-len(indented)) + 1
 		return syntaxError(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
 	case strings.HasPrefix(rest, "*"):
-		if i := strings.IndexByte(line, '*'); i >= 0 { // an alias may end before what is wrong
-			at.column = int32(utf8.RuneCountInString(line[:i])) + 1
+		if before, _, ok := strings.Cut(line, "*"); ok { // an alias may end before what is wrong
+			at.column = int32(utf8.RuneCountInString(before)) + 1
 		}
 		return syntaxError(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
 	case strings.HasPrefix(le.Message, "unknown anchor"):
@@ -135,7 +135,7 @@ type yamlConverter struct {
 }
 
 func newYAMLConverter(src *source) *yamlConverter {
-	return &yamlConverter{treeBuilder: treeBuilder{src: src, index: map[mappingKey]int{}}, anchors: map[*yaml.Node]*anchor{}}
+	return &yamlConverter{src: src, index: map[mappingKey]int{}, anchors: map[*yaml.Node]*anchor{}}
 }
 
 // anchor is a converted node that aliases can refer to.

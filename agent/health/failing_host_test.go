@@ -15,7 +15,7 @@ import (
 func runsOnHosts(firings string) (runs []*history.Run) {
 	for i, firing := range strings.Fields(firings) {
 		hosts, manual := strings.CutPrefix(firing, "!")
-		for _, host := range strings.Split(hosts, "") {
+		for host := range strings.SplitSeq(hosts, "") {
 			run := &history.Run{Firing: time.Unix(int64(i+1), 0), Node: strings.ToLower(host), Outcome: history.Failure}
 			if manual {
 				run.Firing = time.Time{}

@@ -56,7 +56,7 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 			texts = slices.Concat(texts, f.firstLines, f.lastLines) // A stack trace may begin with its error.
 			f.ErrorLine = ErrorLineOf(f.ErrorLine, f.firstLines, f.lastLines)
 		}
-		p := Problem{OpenProblem: api.OpenProblem{Kind: f.Kind, Code: f.Code, Node: cmp.Or(f.Node, v.subject.Host)}}
+		p := Problem{Kind: f.Kind, Code: f.Code, Node: cmp.Or(f.Node, v.subject.Host)}
 		f.Group = p.groupOf(texts...)
 	}
 }

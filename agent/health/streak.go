@@ -27,7 +27,7 @@ func (s *Streak) add(failures int, oldest *history.Run) {
 
 // streakOf returns the streak that ends with an unsuccessful run. before has the earlier runs.
 func (e *evaluator) streakOf(run *history.Run, before []*history.Run) Streak {
-	streak := Streak{Span: history.Span{First: dueAt(run), Last: dueAt(run)}, IsBackfill: run.IsBackfill()}
+	streak := Streak{First: dueAt(run), Last: dueAt(run), IsBackfill: run.IsBackfill()}
 	if !run.IsDroppedRetry() {
 		streak.Failures++
 	}

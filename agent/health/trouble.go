@@ -47,7 +47,7 @@ const (
 // several problems with the same code.
 func Trouble(code, node, cause string, subjects ...string) Problem {
 	key := Key(slices.Concat([]string{api.KindTrouble, code, node}, subjects)...)
-	return Problem{Grace: DefaultGrace, OpenProblem: api.OpenProblem{Key: key, Kind: api.KindTrouble, Code: code, Node: node, Cause: cause}}
+	return Problem{Grace: DefaultGrace, Key: key, Kind: api.KindTrouble, Code: code, Node: node, Cause: cause}
 }
 
 // NodeTroubles returns what is wrong with the machine of a node, and with the parts of its configuration.

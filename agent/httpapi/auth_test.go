@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -108,9 +109,7 @@ func TestGuardRefusesOtherSites(t *testing.T) {
 	} {
 		for _, tokens := range [][]token{nil, someTokens} {
 			header := map[string]string{"Authorization": "Bearer schlüssel"}
-			for k, v := range tt.header {
-				header[k] = v
-			}
+			maps.Copy(header, tt.header)
 			resp := ask(guarded(tokens), tt.method, "/jobs/a/start", header)
 			if resp.StatusCode != tt.want {
 				t.Errorf("%s, %d tokens: got %d, want %d", tt.name, len(tokens), resp.StatusCode, tt.want)

@@ -100,10 +100,10 @@ func (c *outputCopy) skipTo(to output.Position, why string) {
 // note sends a line of the agent in place of the output up to a position.
 func (c *outputCopy) note(to output.Position, text string) {
 	if c.cursor.Offset > 0 {
-		c.write(output.Piece{Line: history.Line{Stream: cmp.Or(c.stream, api.StreamAgent)}}, c.cursor.Position) // ends the line
+		c.write(output.Piece{Stream: cmp.Or(c.stream, api.StreamAgent)}, c.cursor.Position) // ends the line
 	}
 	c.cursor.Position = to
-	c.write(output.Piece{Line: history.Line{Stream: api.StreamAgent, Text: "[... " + text + " ...]"}}, to)
+	c.write(output.Piece{Stream: api.StreamAgent, Text: "[... " + text + " ...]"}, to)
 }
 
 // finish sends the last lines from the history, as far as the run's node has not sent them. failed is why that node

@@ -85,7 +85,7 @@ func (t Tail) fillGap(recent TailLines, stored *output.Store) TailLines {
 	if t.After == 0 || recent.After <= t.After {
 		return recent
 	}
-	page, _ := stored.Read(t.Job, t.Run, output.Cursor{Position: output.Position{Line: t.After}}) // else the gap stays
+	page, _ := stored.Read(t.Job, t.Run, output.Cursor{Line: t.After}) // else the gap stays
 	out := TailLines{After: page.From.Line}
 	for _, piece := range page.Pieces {
 		if piece.Partial || page.From.Offset > 0 {

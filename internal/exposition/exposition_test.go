@@ -54,15 +54,15 @@ func sampleFamilies() []*dto.MetricFamily {
 			gauge(math.Inf(1)), gauge(math.Inf(-1)), gauge(1e-9)),
 		newFamily("c_runs_total", "Runs.", dto.MetricType_COUNTER, counter(3, "job", "a\\b\"c\nd é", "status", "success")),
 		newFamily("d_seconds", "Durations.", dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("job", "x"), Histogram: &dto.Histogram{
-			SampleCount: proto.Uint64(4), SampleSum: proto.Float64(3601.5),
+			SampleCount: proto.Uint64(4), SampleSum: new(3601.5),
 			Bucket: []*dto.Bucket{
-				{UpperBound: proto.Float64(0.1), CumulativeCount: proto.Uint64(1)}, {UpperBound: proto.Float64(1), CumulativeCount: proto.Uint64(2)},
+				{UpperBound: new(0.1), CumulativeCount: proto.Uint64(1)}, {UpperBound: proto.Float64(1), CumulativeCount: proto.Uint64(2)},
 				{UpperBound: proto.Float64(3600), CumulativeCount: proto.Uint64(3)}, {UpperBound: proto.Float64(1000000), CumulativeCount: proto.Uint64(3)},
 			},
 		}}),
 		newFamily("e_summary", "Times.", dto.MetricType_SUMMARY, &dto.Metric{Summary: &dto.Summary{
 			SampleCount: proto.Uint64(2), SampleSum: proto.Float64(7),
-			Quantile: []*dto.Quantile{{Quantile: proto.Float64(0.5), Value: proto.Float64(3)}},
+			Quantile: []*dto.Quantile{{Quantile: new(0.5), Value: proto.Float64(3)}},
 		}}),
 		newFamily("g_not_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
 		newFamily("h_odd_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
@@ -179,7 +179,7 @@ func FuzzText(f *testing.F) {
 		in := []*dto.MetricFamily{
 			newFamily("a", help, dto.MetricType_GAUGE, gauge(v, "l", label)),
 			newFamily("b", help, dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("l", label), Histogram: &dto.Histogram{
-				SampleCount: &n, SampleSum: &v, Bucket: []*dto.Bucket{{UpperBound: proto.Float64(0.5), CumulativeCount: &n}},
+				SampleCount: &n, SampleSum: &v, Bucket: []*dto.Bucket{{UpperBound: new(0.5), CumulativeCount: &n}},
 			}}),
 		}
 		text, err := written(Text, in...)

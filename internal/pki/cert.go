@@ -74,7 +74,7 @@ func LoadCA(certFile, keyFile string, read func(file string) ([]byte, error)) (*
 	if !loaded.Leaf.IsCA || !maySign(loaded.Leaf) {
 		return nil, fmt.Errorf("%s: %w", certFile, ErrNotCA)
 	}
-	return &CA{Pair: Pair{Certificate: loaded.Leaf, Key: key}}, nil
+	return &CA{Certificate: loaded.Leaf, Key: key}, nil
 }
 
 // Pool returns a pool that trusts this authority alone.

@@ -105,7 +105,7 @@ func (c *Config) fromPod(read *files) (*credentials, error) {
 		return nil, fmt.Errorf("the namespace of the pod: %w", err)
 	}
 	return &credentials{
-		config:    &rest.Config{Host: host, BearerTokenFile: token, TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(dir, "ca.crt")}},
+		config:    &rest.Config{Host: host, BearerTokenFile: token, CAFile: filepath.Join(dir, "ca.crt")},
 		namespace: strings.TrimSpace(string(namespace)),
 		secret:    true,
 	}, nil

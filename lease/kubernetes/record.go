@@ -29,8 +29,8 @@ func holderID(identity string) string {
 
 // nameOf returns the readable part of a holder.
 func nameOf(holder string) string {
-	if i := strings.LastIndex(holder, tokenSeparator); i > 0 {
-		return holder[:i]
+	if name, _, _ := strings.CutLast(holder, tokenSeparator); name != "" {
+		return name
 	}
 	return holder
 }

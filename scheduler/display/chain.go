@@ -125,7 +125,7 @@ func (c *Chain) job(name string) *Job {
 	if j := c.byName[name]; j != nil {
 		return j
 	}
-	return &Job{Definition: Definition{Name: name}}
+	return &Job{Name: name}
 }
 
 func (c *Chain) firstJobs() []*Job {

@@ -39,13 +39,13 @@ func inferRun(in *Input) Record {
 
 	if !isLost(in) {
 		run.FinishedAt = cmp.Or(in.Ended.UTC(), in.earliestEnd(run))
-		return Record{Record: history.Record{Run: run}}
+		return Record{Run: run}
 	}
 	run.FinishedAt = in.Agent.Now
 	if in.lane() == core.Shared {
 		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from the holder.
 	}
-	return Record{Record: history.Record{Run: run}, Report: true}
+	return Record{Run: run, Report: true}
 }
 
 // markIfPoll makes an inferred record a poll if the job polls and another attempt follows.

@@ -29,7 +29,7 @@ func Miss(job Job, by Agent, v Decided) Record {
 		m.First = v.First
 		m.Count = int64(v.Count)
 	}
-	record := Record{Record: history.Record{Missed: m}}
+	record := Record{Missed: m}
 
 	isUnwanted := !job.isConfigured() || !job.Enabled || job.Retired
 	nothingIsLost := v.Code == CodeCovered || (v.Code == CodeRemoved && isUnwanted)

@@ -104,7 +104,7 @@ func recordAbandoned(in *Input) Record {
 		run.Outlived = history.JobRemoved
 	}
 
-	record := Record{Record: history.Record{Run: run}, Report: true}
+	record := Record{Run: run, Report: true}
 	if in.isRetry() {
 		// The last attempt's record may not have arrived. An earlier repeat's record may show a success.
 		if last := in.Known.Newest; last != nil && !last.RepeatedAt.Before(run.RepeatedAt) {

@@ -98,7 +98,7 @@ func (b *block) pieces(yield func(Position, Piece) bool) {
 	at, rest := b.from, string(b.text)
 	for _, s := range b.spans {
 		for i := uint64(0); i < s.pieces && rest != ""; i++ {
-			piece := Piece{Line: run.Line{Stream: run.StdoutName, At: s.at}}
+			piece := Piece{Stream: run.StdoutName, At: s.at}
 			ended := false
 			piece.Text, rest, ended = strings.Cut(rest, "\n")
 			piece.Partial = !ended

@@ -187,7 +187,7 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 	c := Cursor{}
 	for _, n := range p.parts() {
 		if f, err := p.open(n); err == nil {
-			for b := range new(decoder).blocks(f, id, Cursor{Position: Position{Line: math.MaxUint64}}) {
+			for b := range new(decoder).blocks(f, id, Cursor{Line: math.MaxUint64}) {
 				c.Line = b.from.Line - min(b.from.Line, history.OutputLines)
 			}
 			f.Close()

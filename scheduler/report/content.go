@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -127,9 +128,7 @@ func instant(t time.Time) any {
 
 func valuesOf(values map[string]string) variables {
 	v := make(variables, len(values))
-	for name, value := range values {
-		v[name] = value
-	}
+	maps.Copy(v, values)
 	return v
 }
 

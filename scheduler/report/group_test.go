@@ -76,7 +76,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 		requests []string
 	}{
 		"the body selects the receiver": {
-			func(w *Webhook, job string) { w.Body = text("channel " + job + ": {{ name }}") },
+			func(w *Webhook, job string) { w.Body = new("channel " + job + ": {{ name }}") },
 			func(r webhooktest.Request) string { return r.Body }, []string{"channel a: a", "channel b: b", "channel c: c"},
 		},
 		"a header selects the receiver": {
@@ -167,10 +167,10 @@ func TestGroupsLoseNoMail(t *testing.T) {
 		set   func(h *Hooks, i int)
 		mails int // for three reports
 	}{
-		"subjects differ":         {func(h *Hooks, i int) { h.Mail.Subject = text(fmt.Sprint(i)) }, 3},
+		"subjects differ":         {func(h *Hooks, i int) { h.Mail.Subject = new(fmt.Sprint(i)) }, 3},
 		"windows differ":          {func(h *Hooks, i int) { h.Group += time.Duration(i) }, 3},
-		"only the output is sent": {func(h *Hooks, _ int) { h.Mail.Body = text("{{ stdout or '' }}") }, 2},
-		"nothing is sent":         {func(h *Hooks, _ int) { h.Mail.Body = text(" ") }, 0},
+		"only the output is sent": {func(h *Hooks, _ int) { h.Mail.Body = new("{{ stdout or '' }}") }, 2},
+		"nothing is sent":         {func(h *Hooks, _ int) { h.Mail.Body = new(" ") }, 0},
 	} {
 		s := &smtptest.Server{}
 		port, b := s.Start(t), newFixture(t, Config{})

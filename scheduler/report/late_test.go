@@ -23,7 +23,7 @@ func TestLateJob(t *testing.T) {
 	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	custom := hookTo(s.URL)
-	custom.Body = text("{{ sla_check }} {{ recovered }} {{ threshold_seconds }} {{ observed_seconds }} {{ last_success_at }}")
+	custom.Body = new("{{ sla_check }} {{ recovered }} {{ threshold_seconds }} {{ observed_seconds }} {{ last_success_at }}")
 	for _, over := range []bool{false, true} {
 		b.send(&Hooks{Webhook: hookTo(s.URL)}, lateReport(over))
 		b.send(&Hooks{Webhook: custom}, lateReport(over))

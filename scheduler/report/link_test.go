@@ -44,7 +44,7 @@ func TestLinkInMail(t *testing.T) {
 	}{
 		{false, nil, "\n\n" + testLink},
 		{true, nil, `<a href="` + testLink + `">Open in the dashboard</a></p>`},
-		{false, text("see {{ url }}."), "see " + testLink + "."},
+		{false, new("see {{ url }}."), "see " + testLink + "."},
 	} {
 		m := mailTo(port)
 		m.HTML, m.Body = c.html, c.body

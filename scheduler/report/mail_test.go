@@ -83,8 +83,8 @@ func TestMailTemplatesAndHTML(t *testing.T) {
 	b := newFixture(t, Config{})
 	m := mailTo(port)
 	m.HTML = true
-	m.Subject = text("  {{ name }}:\n {{ exit_code }} on {{ environment.HOSTNAME }} ")
-	m.Body = text("<b>{{ stderr }}</b>{{ nothing }}")
+	m.Subject = new("  {{ name }}:\n {{ exit_code }} on {{ environment.HOSTNAME }} ")
+	m.Body = new("<b>{{ stderr }}</b>{{ nothing }}")
 	b.send(&Hooks{Mail: m}, failed("j"))
 	b.wantNoFailure(t)
 	header, subject, body := readMail(t, s.Mails()[0].Data)
@@ -98,13 +98,13 @@ func TestBlankMailsOfSuccessesAreNotSent(t *testing.T) {
 	port := s.Start(t)
 	b := newFixture(t, Config{})
 	m := mailTo(port)
-	m.Body = text("{% if not success %}failed{% endif %} \n")
+	m.Body = new("{% if not success %}failed{% endif %} \n")
 	b.send(&Hooks{Mail: m}, succeeded("j"))
 	if n := len(s.Mails()); n != 0 {
 		t.Errorf("%d mails of a success", n)
 	}
 	b.send(&Hooks{Mail: m}, failed("j"))
-	m.Body = text(" ")
+	m.Body = new(" ")
 	b.send(&Hooks{Mail: m}, failed("j"))
 	b.wantNoFailure(t)
 	if n := len(s.Mails()); n != 2 {

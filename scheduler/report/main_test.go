@@ -113,7 +113,8 @@ func succeeded(job string) *Report {
 	return r
 }
 
-func text(s string) *string { return &s }
+//go:fix inline
+func text(s string) *string { return new(s) }
 
 // authority makes certificates.
 type authority struct {

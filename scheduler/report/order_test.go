@@ -36,7 +36,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b, hook := newFixture(t, Config{}), hookTo(s.URL)
 			b.http.RegisterProtocol("http", s)
-			hook.Body = text("{{ fail_reason }}")
+			hook.Body = new("{{ fail_reason }}")
 			var open sync.WaitGroup
 			for message := range strings.FieldsSeq(c.sent) {
 				open.Add(1)

@@ -33,7 +33,7 @@ func (b *fixture) postProblem(hooks *Hooks, job string, over bool) *tracker {
 
 func problemHook() *Hooks {
 	hooks := &Hooks{Webhook: hookTo("http://127.0.0.1")}
-	hooks.Webhook.Body = text("{{ name }} {{ recovered }} {{ report_id }}")
+	hooks.Webhook.Body = new("{{ name }} {{ recovered }} {{ report_id }}")
 	hooks.Webhook.Timeout = time.Second
 	return hooks
 }

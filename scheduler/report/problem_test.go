@@ -69,7 +69,7 @@ func TestProblemsOutlastAnOutageOfTheirReceiver(t *testing.T) {
 			return "200 OK"
 		})
 		hooks := &Hooks{Webhook: hookTo("http://127.0.0.1")}
-		hooks.Webhook.Body = text("{% for p in problems %}{{ p.job }}@{{ p.node }}{{ p.jobs|tojson }} {% endfor %}{{ recovered }}")
+		hooks.Webhook.Body = new("{% for p in problems %}{{ p.job }}@{{ p.node }}{{ p.jobs|tojson }} {% endfor %}{{ recovered }}")
 		b.ReportProblems(hooks, []*Report{problemOf("x", false), problemOf("y", false)})
 		b.ReportProblems(hooks, []*Report{problemOf("x", true)})
 		<-time.After(time.Minute)

@@ -119,7 +119,7 @@ func TestStopCutsPauses(t *testing.T) {
 func TestBrokenTemplateIsLoggedOnce(t *testing.T) {
 	b := newFixture(t, Config{})
 	w := hookTo("http://127.0.0.1:1")
-	w.Body = text("{{ broken")
+	w.Body = new("{{ broken")
 	b.send(&Hooks{Webhook: w}, failed("j"))
 	b.wantFailure(t, "template")
 }

@@ -109,7 +109,7 @@ func newRedactor(secrets ...string) *strings.Replacer {
 		add(u.RequestURI())
 		add(u.Path)
 		add(u.RawQuery)
-		for _, segment := range strings.Split(u.Path, "/") {
+		for segment := range strings.SplitSeq(u.Path, "/") {
 			if len(segment) >= 8 {
 				add(segment)
 			}

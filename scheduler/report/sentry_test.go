@@ -72,7 +72,7 @@ func TestSentryAsConfigured(t *testing.T) {
 	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{
 		DSN: dsn(s.URL), Level: "warning", Environment: "staging", MaxStringLength: 20,
-		Body: text("{{ name }}: {{ stdout }} and much more than fits"), Fingerprint: []string{"{{ name }}", "{{ environment.MISSING }}", "x"},
+		Body: new("{{ name }}: {{ stdout }} and much more than fits"), Fingerprint: []string{"{{ name }}", "{{ environment.MISSING }}", "x"},
 		Extra: []Extra{{"count", int64(7)}, {"flag", true}, {"job", "other"}, {"long", strings.Repeat("ü", 30)}},
 	}}, failed("j"))
 	b.wantNoFailure(t)

@@ -63,7 +63,7 @@ func TestWebhookAsConfigured(t *testing.T) {
 	w := &Webhook{
 		URL: Secret{FromFile: file}, Method: "PUT", ContentType: "text/plain", Timeout: waitLimit,
 		Headers: []Header{{"Authorization", "Bearer hunter2-visible"}, {"content-type", "text/x-own"}, {"Host", "other.example"}},
-		Body:    text("{{ name }} {{ stdout|tojson }} {{ duration }} {{ firing }} {{ attempt }} {{ node }} {{ default_text[:12] }} {{ name[:1900]|tojson }}"),
+		Body:    new("{{ name }} {{ stdout|tojson }} {{ duration }} {{ firing }} {{ attempt }} {{ node }} {{ default_text[:12] }} {{ name[:1900]|tojson }}"),
 	}
 	b.send(&Hooks{Webhook: w}, failed("j"))
 	b.wantNoFailure(t)

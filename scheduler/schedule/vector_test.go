@@ -170,10 +170,10 @@ func checkCase(t *testing.T, text string, rule DayMatch, zone, after, want strin
 		}
 		return
 	}
-	for _, step := range strings.Split(want, ",") {
+	for step := range strings.SplitSeq(want, ",") {
 		at = s.Next(at, loc)
 		found := false
-		for _, alternative := range strings.Split(step, "|") {
+		for alternative := range strings.SplitSeq(step, "|") {
 			found = found || at.Equal(caseInstant(t, alternative))
 		}
 		if !found {

@@ -15,7 +15,7 @@ import (
 // withTerminal is inPlaces for a script that types commands.
 func withTerminal(t *testing.T, names string, script func(*fleet, *terminal)) {
 	terminals := make(map[string]*terminal)
-	for _, name := range strings.Fields(names) {
+	for name := range strings.FieldsSeq(names) {
 		terminals[name] = newTerminal(t)
 	}
 	inPlaces(t, names, func(f *fleet) { script(f, terminals[f.name]) })

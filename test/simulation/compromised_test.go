@@ -88,8 +88,8 @@ func (f forger) distort(v reflect.Value) {
 	case v.Kind() == reflect.Pointer:
 		f.distort(v.Elem())
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			f.distort(v.Field(i))
+		for _, field := range v.Fields() {
+			f.distort(field)
 		}
 	case v.Type() == reflect.TypeFor[[]byte]():
 		if f.oneIn(10) {

@@ -39,7 +39,7 @@ type writer struct {
 
 func (w *writer) part(p part) {
 	at := config.Key{Keys: config.Schema()}
-	for _, name := range strings.Fields(strings.ReplaceAll(p.path, ".", " ")) {
+	for name := range strings.FieldsSeq(strings.ReplaceAll(p.path, ".", " ")) {
 		i := slices.IndexFunc(at.Keys, func(k config.Key) bool { return k.Name == name })
 		if i < 0 {
 			w.err = errors.Join(w.err, fmt.Errorf("the schema has no %s", p.path))

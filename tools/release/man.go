@@ -65,7 +65,7 @@ Data directory of the packages: votes, history and pauses.
 // their descriptions, the rest as paragraphs.
 func writeHelp(b *strings.Builder, text string) {
 	example, described := false, false // described: indented lines describe an option
-	for _, line := range strings.Split(strings.TrimSpace(text), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
 		option := listedOption.FindStringSubmatch(line)
 		if line != "" {
 			described = option != nil || described && strings.HasPrefix(line, " ")

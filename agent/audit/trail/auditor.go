@@ -145,7 +145,7 @@ type recordGap struct {
 func (in *inquiry) prepare() {
 	in.gaps = nil
 	addGap := func(node string, from, to time.Time, reason string) {
-		in.gaps = append(in.gaps, recordGap{audit.Gap{Period: audit.Period{From: from, To: to}, Reason: reason}, node})
+		in.gaps = append(in.gaps, recordGap{audit.Gap{From: from, To: to, Reason: reason}, node})
 	}
 	view := in.View()
 	coverage, err := in.Archive.Coverage()
@@ -219,7 +219,7 @@ func (in *inquiry) gapsOf(job, node string) (list []audit.Gap) {
 		}
 	}
 	if until, ok := in.trimmed[job]; ok && node != in.Node() {
-		list = append(list, audit.Gap{Period: audit.Period{To: until}, Reason: "nodes that run in memory keep only their newest records"})
+		list = append(list, audit.Gap{To: until, Reason: "nodes that run in memory keep only their newest records"})
 	}
 	return list
 }

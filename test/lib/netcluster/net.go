@@ -168,7 +168,7 @@ func removeNamespace(namespace string) error {
 	if err != nil {
 		return fmt.Errorf("processes of %s: %w", namespace, err)
 	}
-	for _, word := range strings.Fields(string(out)) {
+	for word := range strings.FieldsSeq(string(out)) {
 		if pid, err := strconv.Atoi(word); err == nil {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended meanwhile
 		}
