@@ -46,13 +46,13 @@ func (c *client) server() string {
 // open sends a request. If l is not nil, it is the body.
 func (c *client) open(ctx context.Context, v verb, l *coordination.Lease) (*http.Response, error) {
 	method := http.MethodGet
-	u := c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases")
+	u := c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", url.PathEscape(c.namespace), "leases")
 	switch v {
 	case get:
-		u = u.JoinPath(c.name)
+		u = u.JoinPath(url.PathEscape(c.name))
 	case update:
 		method = http.MethodPut
-		u = u.JoinPath(c.name)
+		u = u.JoinPath(url.PathEscape(c.name))
 	case create:
 		method = http.MethodPost
 	case watch:

@@ -113,9 +113,6 @@ func succeeded(job string) *Report {
 	return r
 }
 
-//go:fix inline
-func text(s string) *string { return new(s) }
-
 // authority makes certificates.
 type authority struct {
 	cert *x509.Certificate

@@ -37,7 +37,10 @@ type head struct{ ID, Text string }
 // newPage makes a page of a Markdown text.
 func newPage(to, source string, markdown []byte) (*page, error) {
 	p := &page{path: to, source: source, anchors: map[string]bool{"content": true}} // of the template
-	doc := parser.New(parser.WithExtensions(extension.TableParser, extension.StrikethroughParser), parser.WithAutoHeadingID()).Parse(markdown)
+	doc := parser.New(
+		parser.WithExtensions(extension.NewTableParser(), extension.NewStrikethroughParser()),
+		parser.WithAutoHeadingID(),
+	).Parse(markdown)
 	if err := ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
@@ -51,7 +54,7 @@ func newPage(to, source string, markdown []byte) (*page, error) {
 	}
 	var b bytes.Buffer
 	renderer := html.New(
-		html.WithExtensions(extension.TableHTMLRenderer, extension.StrikethroughHTMLRenderer),
+		html.WithExtensions(extension.NewTableHTMLRenderer(), extension.NewStrikethroughHTMLRenderer()),
 		html.WithNodeRenderers(new(blocks).renderers()),
 	)
 	if err := renderer.Render(&b, markdown, doc); err != nil {
