@@ -184,10 +184,9 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
 	$(MAKE) chaos CHAOS_SETUP='consul kubernetes etcd gossip3 single' CHAOS_TIME=30s CHAOS_SEED=1
 
-# On several threads, the detector can crash in any test that uses synctest: see test/lib/onethread.
 .PHONY: race
 race: ## Run the short tests under the race detector; needs a C compiler
-	$(RACETEST) -short -p 2 -cpu 1 $(RACED)
+	$(RACETEST) -short -p 2 $(RACED)
 
 .PHONY: test-wine
 test-wine: ## Run the smoke test with the Windows binary; needs Wine and the linker of mingw-w64

@@ -132,7 +132,6 @@ var mayImport = map[string][]string{
 	"internal/version":     {},
 	"internal/pki":         {},
 	"internal/safefile":    {},
-	"test/lib/onethread":   {},
 	"test/lib/simnet":      {},
 	"test/lib/contacttest": {"core", "test/lib/simnet"},
 	"test/lib/smtptest":    {"test/lib/testutil"},
@@ -171,7 +170,7 @@ var mayImport = map[string][]string{
 // testsMayImport lists the additional imports allowed in test files. Only end-to-end tests may start real
 // agents.
 var testsMayImport = map[string][]string{
-	"*": {"test/lib/testutil", "test/lib/webhooktest", "test/lib/onethread", "internal/pki", "store/storetest"},
+	"*": {"test/lib/testutil", "test/lib/webhooktest", "internal/pki", "store/storetest"},
 
 	".":            {"api"},
 	"agent/repair": {"agent/config"},

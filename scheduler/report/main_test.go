@@ -17,7 +17,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	_ "github.com/yacron2/yacron2/test/lib/onethread"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 

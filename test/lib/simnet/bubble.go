@@ -34,7 +34,7 @@ func InOwnProcess(t *testing.T, test func(*testing.T)) {
 // Bubble is synctest.Test for code that uses yamux. No other test may run at the same time; see InOwnProcess.
 func Bubble(t *testing.T, test func(*testing.T)) {
 	t.Helper()
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Package onethread explains why.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // The order of goroutines varies less on one thread.
 	emptyPools()
 	defer emptyPools()
 	synctest.Test(t, test)
