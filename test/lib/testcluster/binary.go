@@ -39,7 +39,7 @@ var (
 		"0.8.0":  releasedAt("3e91a6ba"),
 		"0.9.0":  releasedAt("250da9e3"),
 		"0.10.0": releasedAt("5ed716c5"),
-		"0.11.0": releasedAt("ada717df"),
+		"0.11.0": releasedAt("ca8601d4"),
 	}
 )
 
