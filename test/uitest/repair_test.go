@@ -177,6 +177,7 @@ func TestPlanOfTheFilteredJobs(t *testing.T) {
 	p.SeeText(repairDialog, "Runs load in the round of", "2024")
 	p.Click(submit)
 	testcluster.Eventually(t, "the rest of the round", lastOutcome(n, "publish", "success"))
+	p.Gone("dialog") // The round can end before the page has the answer, and an open dialog disables the shortcuts.
 	p.Press("6")
 	p.SeeText("action-list", "repair load", "the firing of")
 }
