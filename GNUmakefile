@@ -21,7 +21,7 @@ TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
 # The commit of the latest release, with which make apidiff and make peers compare.
-PREVIOUS_RELEASE ?= 5ed716c5
+PREVIOUS_RELEASE ?= ce3a169b
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
 

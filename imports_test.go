@@ -45,7 +45,7 @@ var mayImport = map[string][]string{
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
 	"agent/repair": {"api", "core", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/shell", "internal/timing"},
 	"agent/inspect": {"agent/audit", "agent/repair", "internal/jobset", "agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
-		"api", "core", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/wallclock"},
+		"api", "core", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/httpapi": {"agent/repair", "internal/jobset", "agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
 		"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/wallclock"},

@@ -72,14 +72,15 @@ type applyAdapter struct {
 	view     func() *election.View
 	reload   func(context.Context, Trigger) error
 	loadNext func(config.Sources) (*config.Config, config.Diagnostics)
-	previous func() []string
+
+	membersBefore func(release string) []string
 }
 
 func (a applyAdapter) dependencies() apply.Config {
 	return apply.Config{
 		DataDir: a.dataInUse, Logger: a.logger("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
 		ClusterID: a.clusterID, Cluster: a.cluster, NoVote: a.noVote, Ask: a.peers.Apply,
-		Try: a.try, PreviousMembers: a.previous,
+		Try: a.try, MembersBefore: a.membersBefore,
 		Reload: func(ctx context.Context) error { return a.reload(ctx, TriggerApply) },
 	}
 }

@@ -100,7 +100,6 @@ jobs:
 	ask("POST", dismiss+"?node=nowhere", dismissal, 503, "nowhere is not reachable")
 	ask("POST", dismiss, dismissal, 200, `"note":"obsolete"`)
 	ask("GET", "/jobs/fails/why", "", 200, `"dismissals":[{"job":"fails"`)
-	x.repairsDuringAnUpgrade(condition)
 }
 
 // As in limitedJobs, the names of the jobs that the token does not cover have the word "hidden" in them.

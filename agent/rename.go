@@ -13,11 +13,7 @@ func (a *Agent) loadNext(s config.Sources) (*config.Config, config.Diagnostics) 
 	if diags.HasErrors() {
 		return cfg, diags
 	}
-	errs := a.checkNewRenames(cfg)
-	if s.Trial {
-		errs = append(errs, renamesDuringUpgrade(cfg.Jobs, a.isNewRename, a.previousMembers())...)
-	}
-	if len(errs) > 0 {
+	if errs := a.checkNewRenames(cfg); len(errs) > 0 {
 		return nil, append(diags, errs...)
 	}
 	return cfg, diags

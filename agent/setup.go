@@ -106,7 +106,7 @@ func (a *Agent) wireCluster() {
 	a.applied = apply.New(applyAdapter{
 		base: a.base, members: members, settings: a.membership.settings, peers: a.peers,
 		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext,
-		previous: a.previousMembers,
+		membersBefore: func(release string) []string { return a.inspector.MembersBefore(release) }, // The inspector is built later.
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,

@@ -93,9 +93,6 @@ func (c *Client) AuditWithProgress(ctx context.Context, job string, from, to tim
 
 // AuditSelection is AuditWithProgress for any set of jobs.
 func (c *Client) AuditSelection(ctx context.Context, jobs Selection, from, to time.Time, report func(AuditProgress)) (Audit, error) {
-	if err := c.checkSelection(ctx, jobs); err != nil {
-		return Audit{}, err
-	}
 	ctx, stop := c.whileResponsive(ctx)
 	defer stop()
 	patient := c.withoutTimeout()

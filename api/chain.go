@@ -53,7 +53,7 @@ type Step struct {
 	// AllDone is set if the job runs even if jobs before it have failed.
 	AllDone bool `json:"all_done,omitempty"`
 	// Fingerprint identifies the step's newest run and the values of the round; see DecisionRequest.IfUnchanged. It is
-	// absent if there is no round, and in version 0.10.
+	// absent if there is no round.
 	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
@@ -91,11 +91,7 @@ func (c *Client) ChainWithArchive(ctx context.Context, job string, at time.Time)
 // ChainOn is like ChainWithArchive, but returns the round as a node sees it. Each node has its own rounds of a chain of
 // EveryNode jobs.
 func (c *Client) ChainOn(ctx context.Context, job, node string, at time.Time) (Chain, error) {
-	chain, err := c.chain(ctx, job, at, "true", node)
-	if err == nil && chain.Node != node {
-		return Chain{}, c.errIgnoredNodeOfRound()
-	}
-	return chain, err
+	return c.chain(ctx, job, at, "true", node)
 }
 
 func (c *Client) chain(ctx context.Context, job string, at time.Time, archive, node string) (Chain, error) {
@@ -129,7 +125,7 @@ type DecisionRequest struct {
 	Firing   Instant `json:"firing,omitzero"`  // selects the round; the default is the oldest waiting round
 	Again    bool    `json:"again,omitempty"`  // replace a rejection, or a decision that was lost with its node
 	// IfUnchanged is the Step.Fingerprint that the user has seen. If the step now has a different one, the agent refuses
-	// the decision with CodeChanged. An agent of version 0.10 refuses any request with this field.
+	// the decision with CodeChanged.
 	IfUnchanged string `json:"if_unchanged,omitempty"`
 }
 

@@ -161,9 +161,6 @@ type JobQuery struct {
 // QueryJobs returns some of the jobs in configuration order.
 func (c *Client) QueryJobs(ctx context.Context, q JobQuery) ([]Job, error) {
 	s := Selection{Labels: q.Labels}
-	if err := c.checkSelection(ctx, s); err != nil {
-		return nil, err
-	}
 	return get[[]Job](ctx, c, c.scoped(s.addTo(withQuery("/jobs", "name", q.Name, "match", q.Match, "host", q.Host, "brief", flagParam(q.Brief)))))
 }
 

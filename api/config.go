@@ -90,7 +90,7 @@ type Definitions struct {
 	Jobs     []Definition `json:"jobs"`              // excludes the jobs from the machine's crontabs
 	// Members are the nodes that could run a job; absent unless the agent knows the tags of all nodes.
 	Members []TaggedNode `json:"members,omitempty"`
-	Alerts  *Alerts      `json:"alerts,omitempty"` // absent before version 0.11
+	Alerts  *Alerts      `json:"alerts,omitempty"`
 }
 
 // TaggedNode holds the properties of a node that a job's "nodes" selector is matched against.

@@ -50,7 +50,7 @@ func (l *Labels) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// Selection is a set of jobs. The zero value selects all jobs. Agents before 0.11 accept only one pattern, and no labels.
+// Selection is a set of jobs. The zero value selects all jobs.
 type Selection struct {
 	// Jobs are names, or patterns in which * stands for any text. A job must match one of them, unless the list is empty.
 	Jobs   []string

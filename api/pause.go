@@ -48,9 +48,6 @@ type PauseRequest struct {
 
 // Pause pauses a job on the connected agent, replacing any earlier pause.
 func (c *Client) Pause(ctx context.Context, job string, request PauseRequest) (Pause, error) {
-	if err := c.replaceUntil(ctx, &request.Until, &request.Seconds); err != nil {
-		return Pause{}, err
-	}
 	return post[Pause](ctx, c, jobPath(job, "pause"), request)
 }
 
@@ -61,9 +58,6 @@ func (c *Client) Resume(ctx context.Context, job string) error {
 
 // PauseAll pauses a job on all nodes of the cluster, replacing any earlier cluster-wide pause.
 func (c *Client) PauseAll(ctx context.Context, job string, request PauseRequest) (ClusterPause, error) {
-	if err := c.replaceUntil(ctx, &request.Until, &request.Seconds); err != nil {
-		return ClusterPause{}, err
-	}
 	return post[ClusterPause](ctx, c, jobPath(job, "pause", "scope", ScopeCluster), request)
 }
 
@@ -81,9 +75,6 @@ func (c *Client) PauseMatching(ctx context.Context, pattern string, request Paus
 // PauseLabelled is PauseMatching for the matching jobs that have all the labels, now or later. The pattern and the labels
 // together identify the pause.
 func (c *Client) PauseLabelled(ctx context.Context, pattern string, labels Labels, request PauseRequest) (ClusterPause, error) {
-	if err := c.replaceUntil(ctx, &request.Until, &request.Seconds); err != nil {
-		return ClusterPause{}, err
-	}
 	return c.changePause(ctx, "/pause", pattern, labels, request)
 }
 
@@ -99,8 +90,5 @@ func (c *Client) ResumeLabelled(ctx context.Context, pattern string, labels Labe
 
 func (c *Client) changePause(ctx context.Context, route, pattern string, labels Labels, body any) (ClusterPause, error) {
 	s := Selection{Labels: labels}
-	if err := c.checkSelection(ctx, s); err != nil {
-		return ClusterPause{}, err
-	}
 	return post[ClusterPause](ctx, c, s.addTo(withQuery(route, "match", pattern)), body)
 }

@@ -13,10 +13,6 @@ import (
 // on, it requests one page in advance, so that the agent and the caller work at the same time.
 func (c *Client) RunPages(ctx context.Context, q RunQuery) iter.Seq2[RunPage, error] {
 	return func(yield func(RunPage, error) bool) {
-		if err := c.checkSelection(ctx, q.selection()); err != nil {
-			yield(RunPage{}, err)
-			return
-		}
 		var inAdvance sync.WaitGroup
 		defer inAdvance.Wait()
 		ctx, cancel := context.WithCancel(ctx)

@@ -32,7 +32,7 @@ func TestRunPagesEnd(t *testing.T) {
 	} {
 		c, _ := servePages(t, map[string]string{
 			"":  `{"next_cursor":"2","runs":[{"job":"a"}]}`,
-			"2": `{"runs":[{"job":"b","next_cursor":"nested"}],"next_cursor":"3"}`, // the order of version 0.10
+			"2": `{"runs":[{"job":"b","next_cursor":"nested"}],"next_cursor":"3"}`, // the fields can have any order
 			"3": last,
 		})
 		var got []string

@@ -96,9 +96,6 @@ type RunBucket struct {
 
 // QueryRuns returns one page of the ended runs and missed firings of all nodes.
 func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
-	if err := c.checkSelection(ctx, q.selection()); err != nil {
-		return RunPage{}, err
-	}
 	return get[RunPage](ctx, c, q.pagePath(q.Cursor))
 }
 

@@ -55,9 +55,6 @@ func (c *Client) Silences(ctx context.Context) ([]Silence, error) {
 
 // Silence creates a silence, replacing any silence with the same pattern, labels and node.
 func (c *Client) Silence(ctx context.Context, request SilenceRequest) (SilenceResult, error) {
-	if err := c.replaceUntil(ctx, &request.Until, &request.Seconds); err != nil {
-		return SilenceResult{}, err
-	}
 	return post[SilenceResult](ctx, c, "/silence", request)
 }
 

@@ -62,8 +62,7 @@ func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) 
 	return post[Start](ctx, c, jobPath(job, "cancel", "node", node), nil)
 }
 
-// CancelRun is like CancelOn, but ends only one run. An empty node selects the connected agent. The request fails if
-// that node has version 0.10.
+// CancelRun is like CancelOn, but ends only one run. An empty node selects the connected agent.
 func (c *Client) CancelRun(ctx context.Context, job, id, node string) (Start, error) {
 	return post[Start](ctx, c, jobPath(job, "runs/"+url.PathEscape(id)+"/cancel", "node", node), nil)
 }

@@ -42,9 +42,6 @@ type RunTotal struct {
 // RunTotals sums up all records that match a query, ignoring its Limit and Cursor. The grouping must be
 // TotalsByJob or TotalsByNode.
 func (c *Client) RunTotals(ctx context.Context, q RunQuery, by string) (RunTotals, error) {
-	if err := c.checkSelection(ctx, q.selection()); err != nil {
-		return RunTotals{}, err
-	}
 	return get[RunTotals](ctx, c, q.path("/runs/totals", "by", by))
 }
 
@@ -80,8 +77,5 @@ type RunSpan struct {
 // RunTimeline returns when the jobs of a query ran, by default in the last 24 hours. The query's Limit is the
 // maximum number of jobs.
 func (c *Client) RunTimeline(ctx context.Context, q RunQuery) (RunTimeline, error) {
-	if err := c.checkSelection(ctx, q.selection()); err != nil {
-		return RunTimeline{}, err
-	}
 	return get[RunTimeline](ctx, c, q.path("/runs/timeline", "limit", countParam(q.Limit)))
 }

@@ -62,10 +62,12 @@ func (c *Client) checkResponse(ctx context.Context, resp *http.Response) error {
 	switch version := resp.Header.Get(HeaderVersion); {
 	case !c.version.isPending():
 		return c.version.err()
-	case version == "":
-		return c.checkWithoutHeader(ctx, resp)
-	default:
+	case version != "":
 		return c.version.learn(version)
+	case resp.StatusCode >= http.StatusBadRequest && resp.StatusCode != http.StatusNotFound:
+		return nil // Such an error does not depend on the version, and may come from a proxy.
+	default: // The server is too old to send the header, or is not an agent.
+		return c.askVersion(ctx)
 	}
 }
 

@@ -48,12 +48,12 @@ func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
 	}{
 		{version.Version, true, reads, exitOK, "GET /jobs, GET /removed-runs"},
 		{version.Version, true, changes, exitOK, "GET /version, POST /snapshot/restore"},
-		{"0.10.0", false, reads, exitOK, "GET /jobs, GET /version, GET /removed-runs"},
-		{"0.10.0", false, changes, exitOK, "GET /version, POST /snapshot/restore"},
-		{"0.9.0", false, reads, exitFailed, "GET /jobs, GET /version"},
-		{"0.9.0", false, changes, exitFailed, "GET /version"},
-		{"0.9.0", false, "pause j", exitFailed, "GET /jobs/j, GET /version"},
-		{"0.9.0", false, "status", exitTrouble, "GET /cluster, GET /version"},
+		{"0.11.0", true, reads, exitOK, "GET /jobs, GET /removed-runs"},
+		{"0.11.0", true, changes, exitOK, "GET /version, POST /snapshot/restore"},
+		{"0.10.0", false, reads, exitFailed, "GET /jobs, GET /version"},
+		{"0.10.0", false, changes, exitFailed, "GET /version"},
+		{"0.10.0", false, "pause j", exitFailed, "GET /jobs/j, GET /version"},
+		{"0.10.0", false, "status", exitTrouble, "GET /cluster, GET /version"},
 		{"0.99.0", true, "cancel j", exitFailed, "GET /jobs/j"},
 	} {
 		var asked []string

@@ -85,11 +85,9 @@ func (w *pauseWait) fetch(ctx context.Context) (all api.PauseProgress, err error
 		} else {
 			one, err = w.client.PauseProgress(ctx, p.name)
 		}
-		switch status := api.StatusOf(err); {
-		case status == http.StatusConflict:
+		switch {
+		case api.StatusOf(err) == http.StatusConflict:
 			return all, failf("the pause of %s has ended before all runs did", p.subject).withHint("repeat the command, with a longer -for if necessary")
-		case status == http.StatusNotFound:
-			return all, errPreviousCannotWait()
 		case err != nil:
 			return all, err
 		case one.Until.Before(p.until.Time):

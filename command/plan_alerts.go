@@ -38,7 +38,7 @@ type routeMove struct {
 // planAlerts adds the changes of alerts to a plan, and warns of routes that would receive nothing. written are the
 // sections in the planned files.
 func (c *command) planAlerts(p *plan, current *api.Definitions, jobs []config.Definition, written config.AlertSections) {
-	if current.Alerts == nil { // The agent has version 0.10.
+	if current.Alerts == nil {
 		return
 	}
 	// A section that the files lack comes from the host. Without apply, it may be in a file that was not named.

@@ -99,7 +99,7 @@ func (r *repairing) execute(ctx context.Context) (err error) {
 		}
 	}
 	if r.Plan, err = r.client.RepairPlan(ctx, r.query); err != nil {
-		return ifNotFound(err, r.explainMissingRoute(err))
+		return ifNotFound(err, r.explain(err).withHint("yacron2 members lists the nodes"))
 	}
 	stdout := r.Stdout
 	if r.format == formatJSON { // The plan and the progress are for the person who answers the question.
@@ -113,14 +113,6 @@ func (r *repairing) execute(ctx context.Context) (err error) {
 		return errors.Join(r.json(r.repairReport, "  "), err)
 	}
 	return err
-}
-
-// explainMissingRoute explains the answer of an agent that knows neither the route nor the node.
-func (r *repairing) explainMissingRoute(err error) *failure {
-	if r.query.Node != "" {
-		return r.explain(err).withHint("yacron2 members lists the nodes")
-	}
-	return failf("the agent cannot repair jobs, because its version is older than 0.11")
 }
 
 // covers reports whether the command acts on some work of the plan.

@@ -107,7 +107,6 @@ func TestRepairMistakes(t *testing.T) {
 		run(t, map[string]string{envAddress: nobody}, strings.Fields(line)...).expect(t, exitMisuse, nil, []string{want})
 	}
 	run(t, nil, "repair", "-address", nobody).expect(t, exitFailed, nil, []string{"127.0.0.1:1"})
-	run(t, nil, "repair", "-address", serve(t, nil)).expect(t, exitFailed, nil, []string{"its version is older than 0.11"})
 
 	w := newWorkshop(t, nightly("export"))
 	w.outage(10, 10, "export")

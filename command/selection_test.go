@@ -1,15 +1,11 @@
 package command
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -111,20 +107,6 @@ func TestPlannedPauseWithLabels(t *testing.T) {
 	assert.NotContains(t, run(t, env, "why", "export-a").out, "Planned", "a job without the label")
 	run(t, env, "resume", "-from", from, "-all").expect(t, exitFailed, nil, []string{withdraw})
 	run(t, env, strings.Fields(withdraw)...).expect(t, exitOK, []string{"Withdrew"}, nil)
-}
-
-// Version 0.10 ignores unknown parameters, so it would pause all jobs that match the pattern.
-func TestLabelsAreNotSentToThePreviousVersion(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		assert.Equal(t, "/version", r.URL.Path, "path of a request")
-		_, _ = io.WriteString(w, "0.10.0")
-	}))
-	defer server.Close()
-	for _, name := range []string{"pause", "resume", "runs", "audit"} {
-		got := run(t, map[string]string{envAddress: server.URL}, name, "-label", "team=data")
-		require.Equal(t, exitFailed, got.code, "exit code of %s", name)
-		assert.Contains(t, got.err, "cannot select jobs by labels", name)
-	}
 }
 
 func TestStatusOfABlockedStepShowsItsCause(t *testing.T) {

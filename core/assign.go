@@ -130,23 +130,18 @@ func (c *candidate) assignment() (status assignmentStatus, requests []Run) {
 	return assignedHere, nil
 }
 
-// assignmentOf returns whether a firing of a job belongs to this chain. If that is unknown, it also returns the requests
-// that ask for the firing.
+// assignmentOf returns whether a firing of a job belongs to this chain. If that is unknown, it also returns the request
+// that asks for the firing.
 func (p *planner) assignmentOf(job JobID, firing Time) (status assignmentStatus, requests []Run) {
-	for _, assigner := range p.chain.assignersOf(job) {
-		assigned, known := p.in.AssignedFirings[Mark{assigner, firing}]
-		if assigner == p.chain.name() {
-			assigned, known = p.assignToOwnChain(firing), true
-		}
-		switch {
-		case !known:
-			requests = append(requests, Run{Chain: p.chain.Key, Job: assigner, Firing: firing})
-		case !assigned:
-			return assignedElsewhere, nil
-		}
+	assigned, known := p.in.AssignedFirings[Mark{job, firing}]
+	if job == p.chain.name() {
+		assigned, known = p.assignToOwnChain(firing), true
 	}
-	if len(requests) > 0 {
-		return assignmentUnknown, requests
+	switch {
+	case !known:
+		return assignmentUnknown, []Run{{Chain: p.chain.Key, Job: job, Firing: firing}}
+	case !assigned:
+		return assignedElsewhere, nil
 	}
 	return assignedHere, nil
 }

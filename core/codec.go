@@ -261,7 +261,7 @@ func (c *coder) receipt(r *Receipt) {
 }
 
 // extension holds the fields of State for which the format has no place. It is stored as JSON in a first assignment that
-// covers no firing. Version 0.10 keeps that assignment.
+// covers no firing.
 type extension struct {
 	Naming  Naming  `json:"naming,omitzero"`
 	Repeats Repeats `json:"repeats,omitempty"`

@@ -5,8 +5,6 @@ type Job struct {
 	ID       JobID
 	Disabled bool // The job is disabled on all nodes.
 	Unable   bool // This node cannot run the job, for example because its account is missing.
-	// NamingKey is set for a renamed job in the shared lane. It is the Naming.Key of the present name; see previous.go.
-	NamingKey JobID
 
 	After        []JobID // These jobs must end before this step starts.
 	AllDone      bool    // The step runs even if the jobs in After fail.

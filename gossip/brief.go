@@ -154,7 +154,7 @@ func checksum(data []byte) string {
 // answerState answers a request of typeState.
 func (m *Manager) answerState(s *session, q *request) *response {
 	if s.checkpoint == nil {
-		r := &response{State: m.publisher.stateJSON(false, 0)}
+		r := &response{State: m.publisher.stateJSON(0)}
 		return r.unlessKnown(q.Known)
 	}
 	b, before := m.fetchBriefing(s)

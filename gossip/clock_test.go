@@ -191,7 +191,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			asked := make(chan struct{}, 100)
 			as := manners{
 				hello:  helloOf(NewInstanceID()),
-				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`), nil),
+				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"v1:same"}`), nil),
 			}
 			if test.clock != nil {
 				as.clock = func(s *yamux.Stream) {

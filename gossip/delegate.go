@@ -23,7 +23,7 @@ var (
 func (d delegate) NodeMeta(int) []byte { return nil }
 
 // LocalState returns this node's full state for a push/pull.
-func (d delegate) LocalState(bool) []byte { return d.m.publisher.stateJSON(false, maxInlineSummaries) }
+func (d delegate) LocalState(bool) []byte { return d.m.publisher.stateJSON(maxInlineSummaries) }
 
 // MergeRemoteState receives a peer's full state. It accepts only the answer to a push/pull that this node has started,
 // because only that answer proves that the configured host is reachable and is the author of the state.
@@ -32,7 +32,7 @@ func (d delegate) MergeRemoteState(received []byte, _ bool) {
 	if stream == nil || stream.fetch == nil || len(payload) == 0 {
 		return
 	}
-	stream.fetch.state, stream.fetch.err = decodeState(trimTrailer(payload), maxStateBytes)
+	stream.fetch.state, stream.fetch.err = decodeState(payload, maxStateBytes)
 }
 
 // NotifyMsg receives a user message: an announcement in a packet, a digest on a stream that the peer has opened, or a

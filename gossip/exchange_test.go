@@ -154,7 +154,7 @@ func TestDeltasOfOddPeers(t *testing.T) {
 			a.config.Peers = []string{"c" + testPort}
 			serveManners(t, c, "c", manners{
 				hello:  helloOf(NewInstanceID()),
-				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`), nil),
+				answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"v1:same","version":1}`), nil),
 				delta:  test.delta,
 			})
 			c.startAll("a")

@@ -182,7 +182,7 @@ func FuzzPacket(f *testing.F) {
 				t.Errorf("accepted a packet of %d bytes, want 1 to %d", len(p), maxPacket)
 			}
 		}
-		if h, err := readStreamHeader(bytes.NewReader(data)); err == nil && max(h.UserStateLen-trailerLen, h.UserMsgLen) > maxStateBytes {
+		if h, err := readStreamHeader(bytes.NewReader(data)); err == nil && max(h.UserStateLen, h.UserMsgLen) > maxStateBytes {
 			t.Errorf("accepted the header %+v", h)
 		}
 		if s := new(state); s.applyDelta(data) == nil {

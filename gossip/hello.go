@@ -13,10 +13,10 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 )
 
-// The protocol versions that this build speaks.
+// The protocol versions that this build speaks. protocolMin is the protocolMax of the previous release.
 const (
-	protocolMin = previousProtocol
-	protocolMax = 3
+	protocolMin = 3
+	protocolMax = 4
 )
 
 // errTooOld refuses a peer that is older than the previous release.
@@ -51,12 +51,11 @@ type hello struct {
 	// TimedOut is set if the sender's previous session has timed out. A confined worker and a voter share one session,
 	// so the other end may have seen only that the session was closed.
 	TimedOut bool `json:"timed_out,omitempty"`
-	helloFlags
 }
 
 // hello returns this node's hello.
 func (m *Manager) hello() hello {
-	return hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, helloFlags: allHelloFlags}
+	return hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID}
 }
 
 // hello returns this node's hello for a session of the link.
@@ -98,7 +97,7 @@ func readHello(r io.Reader) (hello, error) {
 // checkProtocol returns an error unless this node can work with the sender of the hello.
 func (h hello) checkProtocol() error {
 	switch {
-	case h.ProtocolMax < protocolMin, h.predatesPrevious():
+	case h.ProtocolMax < protocolMin:
 		return errTooOld
 	case h.ProtocolMin > protocolMax:
 		return fmt.Errorf("no common protocol version: this node supports %d to %d, the peer %d to %d",

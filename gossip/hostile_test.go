@@ -145,7 +145,7 @@ func TestStolenInstance(t *testing.T) {
 // Whatever a peer answers in an exchange, it can spoil its own row only.
 func TestHostileAnswers(t *testing.T) {
 	state := func(text string) []byte { return []byte(text) }
-	honest := state(`{"node_name":"c","job_set_id":"0.3-v1:same"}`)
+	honest := state(`{"node_name":"c","job_set_id":"v1:same"}`)
 	huge := append(bytes.Repeat([]byte(" "), maxStateBytes), honest...)
 	for _, test := range []struct {
 		name   string
@@ -155,7 +155,7 @@ func TestHostileAnswers(t *testing.T) {
 	}{
 		{"an honest state", func(t *testing.T) []byte { return push(t, nil, honest, nil) }, election.StatusAgreed, ""},
 		{"another's instance id", func(t *testing.T) []byte {
-			return push(t, nil, state(`{"node_name":"c","job_set_id":"0.3-v1:same","instance_id":"`+strings.Repeat("0", 32)+`"}`), nil)
+			return push(t, nil, state(`{"node_name":"c","job_set_id":"v1:same","instance_id":"`+strings.Repeat("0", 32)+`"}`), nil)
 		}, election.StatusAgreed, ""},
 		{"no JSON", func(t *testing.T) []byte { return push(t, nil, state("{"), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"deep JSON", func(t *testing.T) []byte { return push(t, nil, state(strings.Repeat("[", 100000)), nil) }, election.StatusUnreachable, "cannot be read"},
@@ -621,7 +621,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	d.LocalState(true)
 	d.NotifyMsg(appendAnnouncement(nil, NewInstanceID(), 1))
 	d.NotifyLeave(&memberlist.Node{Name: NewInstanceID()})
-	a.publisher.stateJSON(false, maxSummaries)
+	a.publisher.stateJSON(maxSummaries)
 	a.Fleet()
 	a.Claim(context.Background(), []election.Firing{{Job: "job"}})
 	a.SetJobSet(JobSet{ID: "v1:late"})

@@ -248,8 +248,8 @@ func (l *listener) peerServer() *http.Server {
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		w.Header().Set("Connection", "close")                       // only a handshake checks that the client is still a member
-		_, _ = w.Write(l.m.publisher.stateJSON(true, maxSummaries)) // the client is gone if this fails
+		w.Header().Set("Connection", "close")                 // only a handshake checks that the client is still a member
+		_, _ = w.Write(l.m.publisher.stateJSON(maxSummaries)) // the client is gone if this fails
 	})
 	return &http.Server{
 		Handler:           http.MaxBytesHandler(mux, 1<<10),

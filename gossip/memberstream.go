@@ -159,7 +159,7 @@ func readStreamHeader(r io.Reader) (h streamHeader, err error) {
 	switch {
 	case h.Nodes < 0 || h.Nodes > maxPushNodes:
 		return h, fmt.Errorf("the peer sent a list of %d members: at most %d are allowed", h.Nodes, maxPushNodes)
-	case h.UserStateLen < 0 || h.UserStateLen > maxStateBytes+trailerLen:
+	case h.UserStateLen < 0 || h.UserStateLen > maxStateBytes:
 		return h, fmt.Errorf("a state of %d bytes: at most %d are allowed", h.UserStateLen, maxStateBytes)
 	case h.UserMsgLen < 0 || h.UserMsgLen > maxStateBytes:
 		return h, fmt.Errorf("a message of %d bytes: at most %d are allowed", h.UserMsgLen, maxStateBytes)

@@ -61,14 +61,12 @@ type wireMember struct {
 
 	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 	wireReadiness
-	memberFlags
 }
 
 // wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
-	jobSet := addJobSetPrefix(r.JobSetID)
 	w := wireState{
-		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: jobSet, SchemeVersion: election.Scheme(jobSet),
+		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: election.Scheme(r.JobSetID),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(advertisedOneShots(r.RanRebootJobs)),
@@ -80,7 +78,6 @@ func wireReport(r election.Report) wireState {
 		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping,
 			Impaired: m.Impaired, Slow: m.Slow,
 			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs, wireReadiness: wireReadiness(m.Readiness)}
-		w.Members[i].adaptToPrevious()
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w

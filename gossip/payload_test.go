@@ -144,7 +144,7 @@ func largestMembers(count int) (members []wireMember) {
 	for i := range count {
 		members = append(members, wireMember{
 			NodeName: fmt.Sprintf("%0*d", maxNameLen, i), InstanceID: NewInstanceID(), Tags: strings.Repeat("t", election.MaxTagsLength),
-			Holder: math.MaxUint64, Agreed: true, Stopping: true, Impaired: true, NoSharedJobs: true, memberFlags: memberFlags{ReportsReadiness: true},
+			Holder: math.MaxUint64, Agreed: true, Stopping: true, Impaired: true, NoSharedJobs: true,
 			wireReadiness: wireReadiness{Unready: strings.Repeat("j", maxUnreadyLen), Truncated: true},
 		})
 	}

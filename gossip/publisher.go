@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 )
 
 // publisher encodes this node's state for its peers, whole or as changes, with the summaries of its jobs.
@@ -53,18 +52,14 @@ func (p *publisher) cachedSummaries() *snapshot {
 	return p.summaries.Load()
 }
 
-// stateJSON returns the advertised state, or nil if it is too large. If forPeople is set, the job-set ID does not have
-// its wire prefix. The summaries are omitted if there are more than inline.
-func (p *publisher) stateJSON(forPeople bool, inline int) []byte {
+// stateJSON returns the advertised state, or nil if it is too large. The summaries are omitted if there are more than
+// inline.
+func (p *publisher) stateJSON(inline int) []byte {
 	own := p.cachedSummaries()
 	w, _ := p.table.reportSince(0)
 	w.SummariesOmitted = len(own.jobs) > inline
 	if !w.SummariesOmitted {
 		w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
-	}
-	if forPeople {
-		w.JobSetID = trimJobSetPrefix(w.JobSetID)
-		w.SchemeVersion = election.Scheme(w.JobSetID)
 	}
 	data, err := w.encode()
 	if err != nil {

@@ -26,7 +26,7 @@ type rogue struct {
 	err  error // of the hello
 }
 
-// helloOf returns the hello of this version, without the flags that only the previous release reads.
+// helloOf returns the hello of this version.
 func helloOf(instance string) hello {
 	return hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: instance}
 }

@@ -73,8 +73,8 @@ func TestCheckProtocol(t *testing.T) {
 		want  error
 	}{
 		"0.4":        {hello{ProtocolMin: 1, ProtocolMax: 1}, errTooOld},
-		"0.9":        {hello{ProtocolMin: 1, ProtocolMax: 2, helloFlags: helloFlags{FetchesSummaries: true}}, errTooOld},
-		"0.10":       {hello{ProtocolMin: 1, ProtocolMax: 2, helloFlags: allHelloFlags}, nil},
+		"0.10":       {hello{ProtocolMin: 1, ProtocolMax: 2}, errTooOld},
+		"0.11":       {hello{ProtocolMin: 2, ProtocolMax: 3}, nil},
 		"this one":   {new(Manager).hello(), nil},
 		"a next one": {hello{ProtocolMin: protocolMax, ProtocolMax: protocolMax + 1}, nil},
 	} {

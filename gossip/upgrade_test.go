@@ -29,7 +29,7 @@ func TestNewerPeer(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)
 	newer := NewInstanceID()
-	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"0.3-v1:same","cluster_size":3,"distribution":"single-leader",
+	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"v1:same","cluster_size":3,"distribution":"single-leader",
 		"elect_leader":true,"version":3,"stopping":false,"epoch":{"term":7,"votes":[1,2,{"deep":[[]]}]},"zone":"north","weights":[0.5,1e300],
 		"job_summaries":{"job":{"running":false,"enabled":true,"scheduled_in":null,"last":null,"tags":["x"]}},"job_summaries_truncated":false}`
 	serveManners(t, c, "c", manners{
@@ -110,17 +110,17 @@ func TestTooNewPeer(t *testing.T) {
 // An old peer gets no session in either direction, and still counts toward the size of the cluster.
 func TestTooOldPeer(t *testing.T) {
 	for release, old := range map[string]hello{
-		"0.4": {ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-		"0.9": {ProtocolMin: 1, ProtocolMax: 2, Instance: NewInstanceID(), helloFlags: helloFlags{FetchesSummaries: true}},
+		"0.4":  {ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
+		"0.10": {ProtocolMin: 1, ProtocolMax: 2, Instance: NewInstanceID()},
 	} {
 		t.Run(release, func(t *testing.T) {
 			c := rogueCluster(t)
-			serveManners(t, c, "c", manners{hello: old, answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`), nil)})
+			serveManners(t, c, "c", manners{hello: old, answer: push(t, nil, []byte(`{"node_name":"c","job_set_id":"v1:same"}`), nil)})
 			c.startAll("a")
 			a := c.nodes["a"]
 			testutil.Await(t, "the refusal", func() bool { return a.row("c").TooOld })
 			assert.Equal(t, election.StatusUnreachable, a.row("c").Status, "status of the old peer")
-			assert.Contains(t, a.row("c").LastError, "upgrade all nodes to 0.10 first, or stop all nodes", "error of the old peer")
+			assert.Contains(t, a.row("c").LastError, "upgrade all nodes to 0.11 first, or stop all nodes", "error of the old peer")
 			assert.False(t, a.View().Quorate(), "one of three nodes should not have a quorum")
 
 			conn := dialTLS(t, c, a, "c", protoGossip)

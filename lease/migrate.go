@@ -32,7 +32,7 @@ func (f *foundFloor) readClaims(ctx context.Context, r *Records) error {
 func (b *Buckets) deleteClaims(ctx context.Context, hold *Hold) {
 	if len(b.found.claims) > 0 {
 		b.records.Log.Warn("a node of version 0.2 or older has held the lease, so the firings up to its last claim do not start here: "+
-			"upgrade a running cluster to 0.10 first, or stop all nodes", "last_claim", b.found.fence.UTC())
+			"upgrade a running cluster one release at a time, or stop all nodes", "last_claim", b.found.fence.UTC())
 	}
 	for some := range slices.Chunk(b.found.claims, maxDeletes) {
 		if _, err := b.records.KV.Commit(ctx, hold, lists.Map(some, func(key string) KeyWrite { return KeyWrite{Key: key} })); err != nil {

@@ -165,9 +165,6 @@ func (p *jobTable) rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
 		ContactLimit: contactLimitOf(j, l), PreferLeader: j.ClusterPolicy == election.PreferLeader,
 	}
 	out.Sources, out.IsSource, out.HasParameters = names.IDs(j.Sources()), j.IsSource, len(j.Parameters) > 0
-	if l == sharedLane {
-		out.NamingKey = names.Naming(j.Name).Key
-	}
 	out.Retry.Polls = j.Poll != nil
 	out.Retry.Elsewhere = j.RetriesElsewhere()
 	out.Retry.Interrupted = retriesInterrupted(j, l)

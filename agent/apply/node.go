@@ -34,8 +34,8 @@ type Config struct {
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
-	// PreviousMembers returns the members that run version 0.10.
-	PreviousMembers func() []string
+	// MembersBefore returns the members that are older than a release.
+	MembersBefore func(release string) []string
 
 	// Try loads the host's files together with the files of a version, without putting them into effect. The version
 	// may be nil.

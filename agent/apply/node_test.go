@@ -50,10 +50,10 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 	n.config.Store(&config.Config{Apply: &config.Apply{Cluster: "prod", Keys: []config.Signer{{Key: key.PublicKey()}}}})
 	n.Node = New(Config{
 		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
-		ClusterID:       func() string { return "" },
-		PreviousMembers: func() []string { return nil },
-		NoVote:          func() bool { return false },
-		Cluster:         func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
+		ClusterID:     func() string { return "" },
+		MembersBefore: func(string) []string { return nil },
+		NoVote:        func() bool { return false },
+		Cluster:       func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
 		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
 			if q.Offset < 0 {
 				return Reply{Bundle: n.offered}, nil
@@ -233,10 +233,10 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 
 func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
 	t.Parallel()
-	n := &Node{cfg: Config{PreviousMembers: func() []string { return []string{"old"} }}}
+	n := &Node{cfg: Config{MembersBefore: func(string) []string { return []string{"old"} }}}
 	files := func(text string) *config.Bundle {
 		return &config.Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
 	}
-	require.ErrorIs(t, n.checkPreviousMembers(files("onProblem: {}")), ErrPreviousMember)
+	require.ErrorIs(t, n.checkPreviousMembers(files("jobs: [{name: a, script: a.sh}]")), ErrPreviousMember)
 	require.NoError(t, n.checkPreviousMembers(files("jobs: []")))
 }

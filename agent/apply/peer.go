@@ -42,7 +42,6 @@ type Reply struct {
 
 	Disabled       bool `json:"disabled,omitempty"`        // the node has no apply section
 	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
-	dryRunFlag
 
 	Pending  bool           `json:"pending,omitempty"`  // the check is not finished: ask again
 	Fetching bool           `json:"fetching,omitempty"` // with Pending: the node is still downloading the archive
@@ -67,7 +66,7 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	case q.Check != nil:
 		return n.awaitCheck(ctx, *q.Check, q.From), nil
 	case q.DryRun != nil:
-		return n.awaitCheck(ctx, *q.DryRun, q.From).confirmingDryRun(), nil
+		return n.awaitCheck(ctx, *q.DryRun, q.From), nil
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
 	case q.Update && q.Commit == "":

@@ -77,10 +77,9 @@ func TestOnlyVotersReadAppliedSecrets(t *testing.T) {
 func TestNewKeyOfAppliedFiles(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"jobs: [{name: a, command: x, schedule: manual}]":                 "",
-		"jobs: [{name: a, command: x, schedule: manual, labels: {a: b}}]": "labels (a.yaml:1)",
-		"defaults: {labels: {a: b}}":                                      "labels (a.yaml:1)",
-		"jobs: []\n" + shellAlert:                                         "onProblem (a.yaml:2)",
+		"jobs: [{name: a, command: x, schedule: manual, labels: {a: b}}]": "",
+		"jobs: [{name: a, script: x, schedule: manual}]":                  "script (a.yaml:1)",
+		"jobs:\n- {name: a, files: [lib]}":                                "files (a.yaml:2)",
 	} {
 		b := &Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
 		assert.Equal(t, want, b.NewKey(), "new key of %q", text)

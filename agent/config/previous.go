@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// This file contains what only version 0.10 needs. The next release can delete it.
+// This file contains what only version 0.11 needs. The next release can delete it.
 
-// newJobKeys are the keys of a job that version 0.10 does not know.
-var newJobKeys = []string{"labels", "forEach", "workingDay"}
+// newJobKeys are the keys of a job that version 0.11 does not know.
+var newJobKeys = []string{"script", "files"}
 
-// NewKey names a key of the files that version 0.10 cannot load, with its place. It returns "" if there is none.
+// NewKey names a key of the files that version 0.11 cannot load, with its place. It returns "" if there is none.
 func (b *Bundle) NewKey() string {
 	l := newPortableLoader(Sources{})
 	l.files.bundle(b)
@@ -22,13 +22,10 @@ func (b *Bundle) NewKey() string {
 	return ""
 }
 
-// newKey returns an entry that version 0.10 refuses in an applied file, or nil. f may be nil.
+// newKey returns an entry that version 0.11 refuses in an applied file, or nil. f may be nil.
 func (f *file) newKey() *entry {
 	if f == nil {
 		return nil
-	}
-	if i := slices.IndexFunc(f.sections, func(e entry) bool { return slices.Contains(alertKeys, e.key) }); i >= 0 {
-		return &f.sections[i]
 	}
 	for _, key := range newJobKeys {
 		if e := f.defaults.find(key); e != nil {

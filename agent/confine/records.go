@@ -135,7 +135,7 @@ func (s *sender) withinRunningLimit(entries []history.Entry) []history.Entry {
 // ownEntry returns an entry with exactly one record, and whether the worker may write that.
 func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
 	own.Number = e.Number
-	recordIn(e).MigrateFromPeer() // The checks must see the fields that this adds.
+	recordIn(e).Migrate() // The checks must see the fields that the merge would add.
 	if job := e.Job(); job != "" && !election.Printable(job, history.MaxName) {
 		return own, false // Checks of the cluster have such names.
 	}

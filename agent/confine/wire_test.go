@@ -144,7 +144,7 @@ func (r *rogue) ask(t *testing.T, request string) string {
 
 // answer serves the streams of the voter until the session ends.
 func (r *rogue) answer() {
-	state := fmt.Sprintf(`{"node_name":"web1","job_set_id":"0.3-v1:x","elect_leader":true,
+	state := fmt.Sprintf(`{"node_name":"web1","job_set_id":"v1:x","elect_leader":true,
 		"members":[{"node_name":"web1","instance_id":%q,"tags":"db","holder":"17"}]}`, r.instance)
 	for {
 		stream, err := r.mux.Accept()

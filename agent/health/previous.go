@@ -1,19 +1,15 @@
 package health
 
-// This file contains what only version 0.10 needs. The next release can delete it.
+import "cmp"
 
-// planningFlag is always true in JSON. Version 0.10 refuses to plan a pause or a silence while the SelfReport of a
-// connected node lacks the flag.
-type planningFlag bool
+// This file contains what only version 0.11 needs.
 
-// MarshalJSON implements json.Marshaler.
-func (planningFlag) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
-
-// upgradedFlag is always true in the JSON of this version. After decoding, it is false only for a report of version 0.10.
+// upgradedFlag is always true in JSON. Version 0.11 takes a node whose report lacks the flag for version 0.10, and then
+// refuses repairs and labels.
 type upgradedFlag bool
 
 // MarshalJSON implements json.Marshaler.
 func (upgradedFlag) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
 
-// IsOfPrevious reports whether a decoded report was written by version 0.10.
-func (r *SelfReport) IsOfPrevious() bool { return !bool(r.Upgraded) }
+// AgentVersion returns the version of the agent that has written the report. Version 0.11 does not send it.
+func (r *SelfReport) AgentVersion() string { return cmp.Or(r.Version, "0.11") }

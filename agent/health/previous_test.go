@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSelfReportLetsThePreviousReleasePlan(t *testing.T) {
+func TestSelfReportLetsThePreviousReleaseRepair(t *testing.T) {
 	data, err := json.Marshal(SelfReport{})
 	require.NoError(t, err)
-	assert.JSONEq(t, `{"planning":true,"upgraded":true}`, string(data))
+	assert.JSONEq(t, `{"upgraded":true}`, string(data))
 	assert.NoError(t, json.Unmarshal(data, new(SelfReport)))
 }

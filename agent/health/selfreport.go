@@ -15,6 +15,9 @@ import (
 // SelfReport contains the facts about a node that only the node itself can know. Each node sends its report to the
 // other nodes. The JSON form of the report is stored.
 type SelfReport struct {
+	// Version is the version of the node's agent.
+	Version string `json:"version,omitempty"`
+
 	// Tags let a node that has restarted find the jobs of a host that is down.
 	Tags     []string             `json:"tags,omitempty"`
 	Troubles []Problem            `json:"troubles,omitempty"`
@@ -22,7 +25,6 @@ type SelfReport struct {
 
 	// NoRemoteStart is set if web.remoteStart is off.
 	NoRemoteStart bool         `json:"no_remote_start,omitempty"`
-	Planning      planningFlag `json:"planning"`
 	Upgraded      upgradedFlag `json:"upgraded"`
 
 	// OnProblem lets the other nodes hold back their default mail even while this node is down.
@@ -88,13 +90,16 @@ func (r *JobReport) IsZero() bool {
 // notifications.
 const confinedGrace = time.Minute
 
-// maxCode limits the length of the code of a confined worker's trouble.
+// maxCode limits the length of a confined worker's version, and of the code of its trouble.
 const maxCode = 64
 
 // Confine returns the trusted part of a confined worker's report, which contains only problems
 // about that node, and no tags. Callers must look up only the jobs that the worker is given.
 func (r *SelfReport) Confine(node string) SelfReport {
 	confined := SelfReport{Outdated: r.Outdated, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport, len(r.Jobs))}
+	if election.Printable(r.Version, maxCode) {
+		confined.Version = r.Version
+	}
 	for _, reported := range r.Troubles {
 		if p, ok := ownTrouble(&reported, node); ok {
 			confined.Troubles = append(confined.Troubles, p)
@@ -200,7 +205,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		room -= len(data)
 		return true
 	}
-	short := SelfReport{Tags: r.Tags, OnProblem: r.OnProblem, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
+	short := SelfReport{Version: r.Version, Tags: r.Tags, OnProblem: r.OnProblem, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
 	short.Alerts = r.Alerts
 	if r.Alerts != (AlertDigest{}) {
 		fits(r.Alerts) // The digest is always sent, and leaves less room for the rest.

@@ -1221,7 +1221,7 @@ paths:
         after it are repeated.
       parameters:
         - {name: again, in: query, description: Run it even if it has already run., schema: {type: boolean}}
-        - {name: if_unchanged, in: query, description: "The fingerprint of the step in this round. If the step now has a different one, the answer is 409 with the code changed. Version 0.10 sends no fingerprints, and ignores this parameter.", schema: {type: string}}
+        - {name: if_unchanged, in: query, description: "The fingerprint of the step in this round. If the step now has a different one, the answer is 409 with the code changed.", schema: {type: string}}
         - {name: with, in: query, description: "With again: other jobs of the chain to repeat, unless they are disabled. Their owners start them, and a step after several of them runs once. If an owner does not answer or has web.remoteStart off, none of them is repeated, and the answer lacks together.", schema: {type: array, items: {type: string}}}
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
@@ -1248,8 +1248,8 @@ paths:
       tags: [jobs]
       summary: List the firings that have failed or were missed, and what a repair would do about them.
       description: >
-        If the request selects one job of a chain, it selects the chain. The answer is 409 while a node of version 0.10
-        is connected. In a cluster, it takes five seconds longer if a firing has no record.
+        If the request selects one job of a chain, it selects the chain.
+        In a cluster, it takes five seconds longer if a firing has no record.
       parameters:
         - {$ref: "#/components/parameters/RunsJob"}
         - {$ref: "#/components/parameters/Label"}
@@ -1263,7 +1263,6 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "404": {$ref: "#/components/responses/NotFound"}
-        "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
@@ -1367,7 +1366,7 @@ paths:
       operationId: cancelRun
       tags: [jobs]
       summary: End one run of a job, and its retries.
-      description: The other runs of the job continue. 503 if the node has version 0.10.
+      description: The other runs of the job continue.
       parameters:
         - {name: node, in: query, description: The node of the run. This node by default., schema: {type: string}}
       responses:

@@ -32,9 +32,6 @@ func (h *archiveRoutes) repairPlan(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	if err := h.catalog.refuseRepairWithPrevious(); err != nil {
-		return err
-	}
 	if _, err := h.catalog.checkTarget(tokenOf(r), "", q.Node); err != nil {
 		return err
 	}
@@ -82,9 +79,6 @@ func (h *controlRoutes) repair(w response, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := h.catalog.refuseRepairWithPrevious(); err != nil {
-		return err
-	}
 	q.Repair = &condition
 	answer, err := h.dispatch(r, q)
 	return h.respondStart(w, r, answer, err)
@@ -106,9 +100,6 @@ func (h *controlRoutes) dismiss(w response, r *http.Request) error {
 		return badRequest("first, last and up_to must be those of a dismissal from GET /repair")
 	case wallclock.InFuture(d.UpTo.Time, now), wallclock.InFuture(d.Last.Time, now):
 		return badRequest("failures in the future cannot be dismissed")
-	}
-	if err := h.catalog.refuseRepairWithPrevious(); err != nil {
-		return err
 	}
 	if job, ok := h.dispatcher.Job(jobName(r)); ok && h.local.Confined() && job.Job.ClusterPolicy != election.EveryNode {
 		return errAskVoter // The voters would ignore the dismissal.

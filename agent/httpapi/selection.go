@@ -100,11 +100,6 @@ func (c catalog) mayAffect(t *token, target jobset.Target) bool {
 // returns a warning if no job is covered yet.
 func (c catalog) checkTarget(t *token, text, node string) (warning string, err error) {
 	target := jobset.TargetOf(text)
-	if len(target.Labels) > 0 {
-		if err := c.refuseLabelsWithPrevious(); err != nil {
-			return "", err
-		}
-	}
 	if text != "" {
 		warning, err = target.Selection().Check(c.labelsOfJobs(t))
 	}

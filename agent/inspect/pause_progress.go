@@ -9,7 +9,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
-	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/jobset"
@@ -185,11 +184,8 @@ func (s *pauseSurvey) hasOtherJobs(node string) bool {
 // reportedBy is ask for a different node of a lease backend.
 func (s *pauseSurvey) reportedBy(node string) (scheduler.PauseActivity, error) {
 	activity := scheduler.PauseActivity{Running: lists.Distinct(s.running[node])}
-	switch {
-	case !activity.IsIdle(), hostjobs.ReportsIdle(s.cfg.History.Host(node), s.pause):
+	if !activity.IsIdle() || hostjobs.ReportsIdle(s.cfg.History.Host(node), s.pause) {
 		return activity, nil
-	case slices.Contains(s.NodesOfPrevious(), node):
-		return activity, peer.ErrPreviousCannotConfirm
 	}
 	return activity, errNotReported
 }

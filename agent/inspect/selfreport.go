@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -17,7 +18,7 @@ import (
 // SelfReport returns what the other nodes must learn from this one.
 func (in *Inspector) SelfReport() health.SelfReport {
 	s := in.snapshot()
-	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
+	report := health.SelfReport{Version: version.Version, Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
 	report.OnProblem = onProblemSection(in.local.Config())
 	report.Alerts = s.alertDigest()
 	if s.view != nil {

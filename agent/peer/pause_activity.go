@@ -23,7 +23,7 @@ func (c *Client) ActivityDuring(ctx context.Context, node string, pause history.
 	case err != nil:
 		return scheduler.PauseActivity{}, err
 	case out.Activity == nil:
-		return scheduler.PauseActivity{}, ErrPreviousCannotConfirm
+		return scheduler.PauseActivity{}, emptyReply(node)
 	case out.Activity.Failure != "":
 		return scheduler.PauseActivity{}, errors.New(out.Activity.Failure)
 	}

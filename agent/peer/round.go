@@ -22,7 +22,7 @@ func (c *Client) Round(ctx context.Context, node string, q RoundQuery) (api.Chai
 		return api.Chain{}, err
 	}
 	if out.Round == nil {
-		return api.Chain{}, ignoredRoundQuery(node)
+		return api.Chain{}, emptyReply(node)
 	}
 	return *out.Round, nil
 }

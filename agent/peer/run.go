@@ -48,12 +48,12 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 	if err != nil {
 		return api.Start{}, err
 	}
-	out, err := c.ask(ctx, node, q.message())
+	out, err := c.ask(ctx, node, request{Run: &q})
 	if err != nil {
 		return api.Start{}, fmt.Errorf("node %s has not answered (%w), but may still carry out the request: check the job's runs before you try again", node, err)
 	}
 	if out.Start == nil {
-		return api.Start{}, ignoredRunRequest(node, q)
+		return api.Start{}, emptyReply(node)
 	}
 	if refusesStarts && out.Start.State == api.StartFailed {
 		out.Start.Code = api.StartRefused

@@ -79,12 +79,9 @@ func (c *Client) Search(ctx context.Context, text string, among JobPatterns) (fo
 	})
 	for i, out := range replies {
 		found = append(found, out.Found...)
-		switch {
-		case errs[i] != nil:
+		if errs[i] != nil || out.Unsearched == nil {
 			omissions = append(omissions, omissionOfSilent(nodes[i]))
-		case out.Unsearched == nil:
-			omissions = append(omissions, omissionOfPrevious(nodes[i]))
-		default:
+		} else {
 			omissions = append(omissions, out.Unsearched.sentences(nodes[i])...)
 		}
 	}

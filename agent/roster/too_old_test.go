@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-const oldVersion, stepForOldVersion = "0.9.0", " runs version 0.9.0, which is older than 0.10: upgrade all nodes to 0.10 first"
+const oldVersion, stepForOldVersion = "0.10.0", " runs version 0.10.0, which is older than 0.11: upgrade all nodes to 0.11 first"
 
 // fixedAnswer is a member that gives the same answer to each request.
 type fixedAnswer struct {
@@ -113,13 +113,8 @@ func TestUnknownKeyIsRecognisedByItsCode(t *testing.T) {
 		assert.True(t, f.sendAsOld(newIdentity("x"), message{}).UnknownKey, "the answer should have the code")
 
 		f.stop(f.a)
-		for release, answer := range map[string]message{
-			"next":     {Error: "reworded", UnknownKey: true},
-			"previous": {Error: "it does not know this node's key"},
-		} {
-			f.nodes.Store("a:1", &fixedAnswer{f.a, answer})
-			_, err := f.send(newIdentity("x"), new(message))
-			assert.ErrorIs(t, err, errUnknown, "answer of the %s release", release)
-		}
+		f.nodes.Store("a:1", &fixedAnswer{f.a, message{Error: "reworded", UnknownKey: true}})
+		_, err := f.send(newIdentity("x"), new(message))
+		assert.ErrorIs(t, err, errUnknown)
 	})
 }

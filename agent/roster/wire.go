@@ -40,7 +40,6 @@ type message struct {
 	Protocol int    `json:"protocol"`
 	Program  string `json:"program,omitempty"` // the sender's version of yacron2
 	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
-	featureFlags
 
 	Roster   *Roster           `json:"roster,omitempty"`
 	JobSet   string            `json:"job_set,omitempty"`
@@ -90,7 +89,6 @@ func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
 		m.Program = version.Version
-		m.featureFlags = allFeatureFlags
 	}
 	return json.NewEncoder(conn).Encode(m)
 }
@@ -124,7 +122,7 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 }
 
 var (
-	errUnknown = errors.New(unknownKeyText)
+	errUnknown = errors.New("it does not know this node's key")
 	errNoVoter = errors.New("it has no vote")
 )
 
@@ -228,7 +226,7 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 		return nil, Refusal(answer.Error)
 	case answer.Later:
 		return nil, postponement(answer.Error)
-	case answer.UnknownKey, answer.isUnknownKeyOfPrevious():
+	case answer.UnknownKey:
 		return nil, errUnknown
 	case answer.Error != "":
 		return nil, errors.New(answer.Error)

@@ -92,7 +92,7 @@ func TestMigrationsRunAgainAfterADowngrade(t *testing.T) {
 	}
 }
 
-func TestRecordOfThePreviousVersionIsCompletedOnArrival(t *testing.T) {
+func TestRecordOfAnEarlierVersionIsCompletedOnArrival(t *testing.T) {
 	failure := &Run{FinishedAt: time.Now()}
 	require.NoError(t, json.Unmarshal([]byte(oldFailure), failure))
 	h := NewMemory()

@@ -64,8 +64,8 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 
 // mergeEntry merges one entry of another replica, and reports whether it was new; mu is held.
 func (r *Replica) mergeEntry(replicaID string, e Entry) bool {
-	Record{Run: e.Run, Missed: e.Missed}.Redate(LatestTime, r.now()) // The archive cannot index later dates.
-	Record{Run: e.Run, Missed: e.Missed, Annotation: e.Annotation}.MigrateFromPeer()
+	Record{Run: e.Run, Missed: e.Missed}.Redate(LatestTime, r.now())         // The archive cannot index later dates.
+	Record{Run: e.Run, Missed: e.Missed, Annotation: e.Annotation}.Migrate() // A lease store keeps the records of earlier versions.
 	switch {
 	case e.Missed != nil:
 		return r.records.mergeMissed(&record[Missed]{replicaID: replicaID, number: e.Number, value: *e.Missed})

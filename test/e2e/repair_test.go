@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
@@ -151,36 +150,4 @@ func TestRepairOnConfinedWorkers(t *testing.T) {
 	mustPrint(t, voter, "obsolete", "why", "rotate", "-node", "web2")
 	assert.Equal(t, map[string]int{"a": 1, "web1": 1, "web2": 1}, successesOf(c, "backup"), "successes of backup")
 	assert.Equal(t, map[string]int{"a": 1, "web1": 0, "web2": 0}, successesOf(c, "rotate"), "successes of rotate")
-}
-
-func TestRepairIsRefusedWhileThePreviousVersionIsConnected(t *testing.T) {
-	testutil.Long(t, "builds the previous version")
-	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Durable: true, Interval: 1, Jobs: func(j testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{breakable(j, "backup")}
-	}})
-	ctx, current, old := t.Context(), c.Nodes[0], c.Nodes[2]
-	c.Start()
-	c.AwaitAgreement(current.NodeName)
-	brokenOn(t, c, []string{current.NodeName}, "backup")
-	awaitPlan(t, current, "backup on yacron-a: ready")
-	plan, err := current.Client.RepairPlan(ctx, api.RepairQuery{})
-	require.NoError(t, err)
-
-	old.Stop()
-	old.UseBinary(testcluster.PreviousBinary(t))
-	old.Start()
-	refusal := "these have 0.10: " + old.NodeName
-	testcluster.Eventually(t, "the refusal", prints(current, refusal, "repair", "-dry-run"))
-	isRefused(t, current, "yacron2 run JOB -at TIME -again", "repair", "-auto-approve")
-	isRefused(t, old, "older than 0.11", "repair", "-auto-approve")
-	_, err = current.Client.Repair(ctx, &plan.Work[0], plan.Work[0].Firings[0])
-	require.ErrorContains(t, err, refusal, "a start from an earlier plan")
-	plan.Dismissals[0].Note = "obsolete"
-	require.ErrorContains(t, current.Client.Dismiss(ctx, plan.Dismissals[0]), refusal, "a dismissal from an earlier plan")
-
-	old.Stop()
-	awaitPlan(t, current, "backup on yacron-a: ready")
-	current.MustCommand("repair", "-auto-approve")
-	assert.Equal(t, 1, successesOf(c, "backup")[current.NodeName], "successes once the old node is gone")
 }

@@ -304,9 +304,6 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList, roo
 		if done < 0 {
 			return received, errMalformed
 		}
-		for _, record := range r.Records {
-			record.MigrateFromPeer()
-		}
 		_, err = p.store(r.Records)
 		want = want[done+1:]
 		received += len(r.Records)
