@@ -33,7 +33,7 @@
 // Handlers:
 //
 //	jobs.go, splay.go               the job list and the status of a job
-//	control.go, remote_start.go     starting and cancelling jobs
+//	control*.go, remote_start.go    starting and cancelling jobs
 //	chain.go, pause.go              rounds, approvals and pauses
 //	schedule.go, calendar.go        upcoming firings
 //	why*.go, problems.go            why a job did or did not run; open problems

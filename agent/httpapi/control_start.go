@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// start starts a job. Clients that ask for JSON get the result, others only learn that the
+// request was valid.
+func (h *controlRoutes) start(w response, r *http.Request) error {
+	return h.startAll(w, r, peer.RunRequest{Job: jobName(r)})
+}
+
+// startFiring runs a past firing.
+func (h *controlRoutes) startFiring(w response, r *http.Request) error {
+	p := paramsOf(r)
+	again := p.bool("again", false)
+	if p.err != nil {
+		return p.err
+	}
+	q, err := h.firingRequest(r, again)
+	if err != nil {
+		return err
+	}
+	if err := h.dispatcher.Chains.CheckUnchanged(q.Job, q.Firing, p.Get("if_unchanged"), tokenOf(r).filter()); err != nil {
+		return jobError(q.Job, err)
+	}
+	return h.startAll(w, r, q)
+}
+
+// firingRequest returns the start of the firing that a request names, together with the jobs in the parameter with.
+func (h *controlRoutes) firingRequest(r *http.Request, again bool) (q peer.RunRequest, err error) {
+	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
+	if err != nil || at.IsZero() {
+		return q, badRequest("the firing must be a timestamp such as 2026-01-31T06:00:00Z")
+	}
+	with := r.URL.Query()["with"]
+	if job, _ := h.catalog.find(r, jobName(r)); job.Host != "" { // Only its host knows the chain.
+		with = nil
+	}
+	if len(with) > 0 {
+		chain, _ := h.dispatcher.Chains.Round(jobName(r), at)
+		for _, name := range with {
+			if !again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
+				return q, badRequest("the parameter 'with' requires again=true, and may list only jobs of the same chain that are not approval steps")
+			}
+		}
+		// Only a start of its own can refuse a job whose values are unknown.
+		hasValues := slices.ContainsFunc(with, func(name string) bool { return h.dispatcher.Chains.HasSetValues(name, at) })
+		if hasValues || !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
+			with = nil // The answer lacks Together, so the client asks for each job by itself.
+		}
+	}
+	return peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with}, nil
+}
+
+// startAll carries out requests to start jobs. It answers with the result of the first one that failed, or
+// else of the first one. Each job with parameters gets those of the request.
+func (h *controlRoutes) startAll(w response, r *http.Request, starts ...peer.RunRequest) error {
+	body := sync.OnceValues(func() (api.StartRequest, error) {
+		return readBody[api.StartRequest](r.Body, "parameters, or empty")
+	})
+	for i := range starts {
+		job, ok := h.catalog.find(r, starts[i].Job)
+		if !ok || len(job.Job.Parameters) == 0 && job.Host == "" { // only its host knows the parameters of a job
+			continue
+		}
+		request, err := body()
+		if r.ContentLength > maxBodyBytes {
+			err = badRequest("the body is too large: parameters may have at most 64 KiB")
+		}
+		if err != nil {
+			return err
+		}
+		if err := job.Job.CheckParameterSize(request.Parameters); err != nil { // before they are sent to another node
+			return badRequest(err.Error())
+		}
+		starts[i].Parameters = request.Parameters
+	}
+	if len(starts) > 1 {
+		if err := h.divideParameters(starts); err != nil {
+			return err
+		}
+	}
+	answers, errs := make([]api.Start, len(starts)), make([]error, len(starts))
+	lists.Parallel(starts, func(i int, q peer.RunRequest) { answers[i], errs[i] = h.dispatch(r, q) })
+	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
+	return h.respondStart(w, r, answers[max(0, failed)], cmp.Or(errs...))
+}

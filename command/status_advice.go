@@ -1,0 +1,61 @@
+package command
+
+import (
+	"slices"
+	"strings"
+)
+
+// listedRepairs is how many jobs get a repair command of their own. More jobs share one command.
+const listedRepairs = 3
+
+// printRepairs prints the commands for the first jobs of each list, each command once.
+func (c *command) printRepairs(s *overall) {
+	var lines []string
+	listHosts := ""
+	if problems := s.problems(); len(problems) > 0 {
+		lines = append(lines, "Ask next: "+problems[0].whyCommand())
+	}
+	repairable := slices.DeleteFunc(s.problems(), func(n statusItem) bool { return !n.advisesRepair() })
+	repairsAll := len(repairable) > listedRepairs
+	if repairsAll {
+		lines = append(lines, "Once the causes are fixed: "+c.repairAllCommand())
+	}
+	for _, list := range s.lists() {
+		limit := len(lines) + listedItems
+		open, _ := list.bySilence()
+		for _, item := range foldJobs(open) {
+			isCovered := repairsAll && item.advisesRepair() || slices.Contains(lines, item.repair)
+			if len(lines) < limit && !isCovered {
+				lines = append(lines, item.repair)
+			}
+			if item.hosts > 0 && listHosts == "" {
+				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "job", "list", "-match", item.Job)
+			}
+		}
+	}
+	if listHosts != "" {
+		lines = append(lines, listHosts)
+	}
+	if len(lines) > 0 {
+		c.printf("\n%s\n", strings.Join(each(lines, plain), "\n"))
+	}
+}
+
+func (n statusItem) advisesRepair() bool { return strings.HasPrefix(n.Command, "yacron2 repair ") }
+
+// repairAllCommand returns the command that repairs all open problems of the selected jobs.
+func (c *command) repairAllCommand() string {
+	words := append([]string{"yacron2", "repair"}, c.selection.Patterns...)
+	for _, label := range c.selecting.labels {
+		words = append(words, "-label", label)
+	}
+	return shellJoin(words...)
+}
+
+func (n statusItem) whyCommand() string {
+	words := []string{"yacron2", "why", n.Job}
+	if n.Host != "" {
+		words = append(words, "-node", n.Host)
+	}
+	return shellJoin(words...)
+}

@@ -1,0 +1,121 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// statusItem says why status lists a job.
+type statusItem struct {
+	Job     string `json:"job"`
+	Host    string `json:"host,omitempty"` // as in api.Job
+	Detail  string `json:"detail"`
+	Chain   bool   `json:"in_chain,omitempty"`
+	Command string `json:"command"` // that ends the condition
+
+	// These are as in api.Condition.
+	Code      string   `json:"code,omitempty"`
+	Node      string   `json:"node,omitempty"`
+	RunID     string   `json:"run_id,omitempty"`
+	Blocks    []string `json:"blocks,omitempty"`
+	ErrorLine string   `json:"error_line,omitempty"`
+
+	Failures int         `json:"failures,omitempty"`
+	Since    api.Instant `json:"since,omitzero"`
+
+	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
+
+	repair      string // Command with the words before it
+	cause       string // Detail without times
+	hosts       int    // how many hosts the item covers after foldJobs; 0 for a single one
+	failsStatus bool   // one of the conditions affects the exit code
+
+	group       string       // as in api.Condition
+	parts       []statusItem // one for each condition
+	otherErrors []statusItem // the further rows of the job after foldJobs
+}
+
+// affectsExitCode reports whether a condition of a job makes status fail.
+func affectsExitCode(c *api.Condition) bool {
+	return c.IsProblem() && !c.Silenced && c.Kind != api.ConditionLongRunning
+}
+
+// itemList is the jobs with one kind of condition.
+type itemList struct {
+	kind  string
+	items *[]statusItem
+}
+
+func (l itemList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
+
+// bySilence separates the silenced items from the others.
+func (l itemList) bySilence() (open, silenced []statusItem) {
+	for _, item := range *l.items {
+		if item.Silenced {
+			silenced = append(silenced, item)
+		} else {
+			open = append(open, item)
+		}
+	}
+	return open, silenced
+}
+
+// lists returns the lists in the order in which they are printed.
+func (s *overall) lists() []itemList {
+	return []itemList{
+		{api.ConditionStopped, &s.Stopped},
+		{api.ConditionFailing, &s.Failing},
+		{api.ConditionMissed, &s.Missed},
+		{api.ConditionOverdue, &s.Overdue},
+		{api.ConditionLongRunning, &s.LongRunning},
+		{api.ConditionApproval, &s.Approvals},
+		{api.ConditionWaiting, &s.Waiting},
+		{api.ConditionPaused, &s.Paused},
+		{api.ConditionNodePause, &s.NodePauses},
+	}
+}
+
+// problems returns the items that affect the exit code.
+func (s *overall) problems() []statusItem {
+	all := slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
+	return slices.DeleteFunc(all, func(n statusItem) bool { return !n.failsStatus })
+}
+
+// itemFor joins the conditions of one kind that a job has.
+func itemFor(j *api.Job, health *api.JobHealth, kind string, now time.Time) (item statusItem, found bool) {
+	var parts []statusItem
+	for _, c := range health.Conditions {
+		if c.Kind == kind {
+			parts = append(parts, itemForCondition(j, &c, now))
+		}
+	}
+	if len(parts) == 0 {
+		return item, false
+	}
+	item = parts[0]
+	item.parts = parts
+	for _, part := range parts[1:] {
+		item.Detail = join("; ", item.Detail, part.Detail)
+		item.Silenced = item.Silenced && part.Silenced
+		item.failsStatus = item.failsStatus || part.failsStatus
+	}
+	return item, true
+}
+
+func itemForCondition(j *api.Job, c *api.Condition, now time.Time) statusItem {
+	return statusItem{
+		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
+		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Failures: c.Failures, Since: c.Since, Silenced: c.Silenced,
+		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
+	}
+}
+
+func (n statusItem) jobOnHost() string {
+	if n.hosts > 0 {
+		return n.Job + " on " + count(n.hosts, "host")
+	}
+	return n.Job + prefixed(" on ", n.Host)
+}
