@@ -1,8 +1,6 @@
 package report
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -10,12 +8,16 @@ import (
 	"io"
 	"mime"
 	"mime/quotedprintable"
+	"net/mail"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
+	gomail "github.com/wneessen/go-mail"
+
+	"github.com/yacron2/yacron2/internal/clip"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -23,11 +25,11 @@ import (
 // only if there is output.
 type CronMail struct {
 	To          []string // accounts or addresses, validated to contain no options or line breaks
-	From        string   // "" is root; validated like To
+	From        string   // "" is the account; validated like To
 	ContentType string   // "" is plain text in UTF-8
 	Variables   []string // of the run, shown in the headers: NAME=value
 
-	// TransferEncoding names the encoding that the job has applied to its output, such as base64. "" is 8bit.
+	// TransferEncoding names the encoding that the job has applied to its output, base64 or quoted-printable.
 	TransferEncoding string
 
 	// OnlyNonzeroExit is cronie's option -n. As in cronie, the exit code decides, regardless of the job's failsWhen.
@@ -59,6 +61,7 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 		c = &own
 	}
 	subject := c.subject(report)
+	output = c.decoded(strings.TrimSuffix(output, "\n") + "\n")
 	if program := sendmailPath(); program != "" {
 		return c.sendmailSender(o, program, subject, output), nil
 	}
@@ -76,7 +79,7 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 		server.From = c.From
 	}
 	server.HTML = strings.HasPrefix(c.ContentType, "text/html")
-	return server.transfer(o, subject, c.decoded(output))
+	return server.transfer(o, subject, output)
 }
 
 // subject returns the subject that cron uses, which names the account, the host and the command.
@@ -86,82 +89,78 @@ func (c *CronMail) subject(report *Report) string {
 	return oneLine(fmt.Sprintf("Cron <%s@%s> %s", c.Login, host, report.Line))
 }
 
-// sendmailSender returns a sender that follows a long mail with a short one if sendmail refuses the long mail. sendmail
-// does not announce its size limit, and has no exit code for it.
+// sendmailSender returns a sender that follows a long mail with a short one if sendmail keeps refusing the long mail.
+// sendmail does not announce its size limit, and has no exit code for it. Postfix even reports it as a temporary failure.
 func (c *CronMail) sendmailSender(o *outgoing, program, subject, output string) sender {
 	return func(ctx context.Context) (string, error) {
-		answer, err := o.commandSender(c.sendmail(program, o.report, subject, output))(ctx)
-		if !errors.Is(err, errExitCode) || len(output) <= shortMailBytes {
+		answer, err := c.sendmail(ctx, o, program, subject, output)
+		_, isRefused := errors.AsType[*exitError](err)
+		_, isRetried := o.reporter.pause(err, o.failedAttempts+1, o.persistent)
+		if !isRefused || isRetried || len(output) <= shortMailBytes {
 			return answer, err
 		}
 		o.reporter.cfg.Logger.Warn("a long mail was refused: sending a short one", o.logFields(err)...)
 		plain := *c // A part of the output is not valid in the type and the encoding of the whole.
 		plain.ContentType, plain.TransferEncoding = "", ""
-		short := printable(shortenMail(c.decoded(output), shortMailBytes))
-		return o.commandSender(plain.sendmail(program, o.report, subject, short))(ctx)
+		return plain.sendmail(ctx, o, program, subject, printable(shortenMail(output, shortMailBytes)))
 	}
 }
 
-// sendmail describes the run of sendmail with the message as its input. The recipients are in the headers, so the
-// validated sender is the only argument that comes from a crontab.
-func (c *CronMail) sendmail(program string, report *Report, subject, body string) run.Spec {
-	spec := run.Spec{
-		Argv: []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
-		Env:  []string{sendmailSearchPath, "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
-		Dir:  "/",
-	}
+// sendmail passes one mail to sendmail. The recipients are in the headers, so the validated sender is the only argument
+// that comes from a crontab.
+func (c *CronMail) sendmail(ctx context.Context, o *outgoing, program, subject, body string) (string, error) {
+	spec := sendmailSpec(program, c.Login, c.Home)
 	if c.From != "" {
 		spec.Argv = append(spec.Argv, "-f", c.From)
 	}
 	if c.UID != nil && c.GID != nil {
 		spec.Cred = &run.Credential{UID: *c.UID, GID: *c.GID, Groups: c.Groups}
 	}
-	var b bytes.Buffer
-	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\n", name, value) }
-	header("From", cmp.Or(c.From, "root")+" (Cron Daemon)")
-	header("To", strings.Join(c.To, ", "))
-	header("Subject", mime.QEncoding.Encode("utf-8", subject))
-	header("Date", report.FinishedAt.Format(time.RFC1123Z))
-	header("MIME-Version", "1.0")
-	header("Content-Type", c.contentType())
-	header("Content-Transfer-Encoding", c.transferEncoding())
-	header("Auto-Submitted", "auto-generated")
-	if report.URL != "" { // the body is the output alone, as with cron
-		header("X-Yacron2-URL", report.URL)
+	msg := o.newMail(subject)
+	if strings.Contains(c.From, "@") { // sendmail completes an account name.
+		msg.FromMailAddress(&mail.Address{Name: "Cron Daemon", Address: c.From})
 	}
-	for _, v := range c.Variables {
-		header("X-Cron-Env", "<"+oneLine(v)+">")
+	if o.report.URL != "" { // the body is the output alone, as with cron
+		msg.SetGenHeaderPreformatted("X-Yacron2-URL", o.report.URL)
 	}
-	spec.Input = b.String() + "\n" + strings.TrimSuffix(body, "\n") + "\n"
-	return spec
+	if len(c.Variables) > 0 { // Mail filters expect one header for each variable, but the library would join them.
+		values := lists.Map(c.Variables, func(v string) string { return "<" + clip.Text(oneLine(v), maxHeaderText, "...") + ">" })
+		msg.SetGenHeaderPreformatted("X-Cron-Env", strings.Join(values, "\r\nX-Cron-Env: "))
+	}
+	c.setBody(msg, body)
+	return o.sendmailSender(spec, msg, c.To...)(ctx)
 }
 
-// contentType returns the configured type if it is valid, otherwise plain text.
-func (c *CronMail) contentType() string {
-	if kind, parameters, err := mime.ParseMediaType(c.ContentType); err == nil {
-		if formatted := mime.FormatMediaType(kind, parameters); formatted != "" {
-			return formatted
-		}
+// charsetName matches a value that needs no quotes in a header. The library would not add them.
+var charsetName = lazyregexp.New(`^[\w.-]+$`)
+
+// setBody puts the decoded output into msg, with the configured type and encoding as far as they are valid.
+func (c *CronMail) setBody(msg *gomail.Msg, body string) {
+	kind, parameters, err := mime.ParseMediaType(c.ContentType)
+	if err != nil || !strings.Contains(kind, "/") {
+		kind, parameters = "text/plain", nil
 	}
-	return "text/plain; charset=UTF-8"
+	charset := gomail.CharsetUTF8
+	if name := parameters["charset"]; charsetName().MatchString(name) {
+		charset = gomail.Charset(name)
+	}
+	delete(parameters, "charset") // The library adds it.
+	encoding := gomail.Encoding(strings.ToLower(c.TransferEncoding))
+	switch {
+	case strings.HasPrefix(kind, "multipart/"), strings.HasPrefix(kind, "message/"): // Only their parts may be encoded.
+		encoding = gomail.NoEncoding
+	case encoding != gomail.EncodingB64 && encoding != gomail.EncodingQP:
+		encoding = plainestEncoding(body)
+	}
+	msg.SetBodyString(gomail.ContentType(mime.FormatMediaType(kind, parameters)), body,
+		gomail.WithPartCharset(charset), gomail.WithPartEncoding(encoding))
 }
 
-// encodingName matches a value that is safe in the header Content-Transfer-Encoding.
-var encodingName = lazyregexp.New(`^[a-z0-9-]{1,64}$`)
-
-// transferEncoding returns the configured encoding in lower case if it is valid, otherwise 8bit.
-func (c *CronMail) transferEncoding() string {
-	if name := strings.ToLower(c.TransferEncoding); encodingName().MatchString(name) {
-		return name
-	}
-	return "8bit"
-}
-
-// decoded undoes the transfer encoding of the output, because a message to a server gets an encoding of its own. Output
+// decoded undoes the transfer encoding of the output, because the library encodes the message itself. Output
 // that cannot be decoded, such as an error message, is returned unchanged.
 func (c *CronMail) decoded(output string) string {
 	var decoder io.Reader
-	switch c.transferEncoding() {
+	switch strings.ToLower(c.TransferEncoding) {
 	case "base64":
 		decoder = base64.NewDecoder(base64.StdEncoding, strings.NewReader(output))
 	case "quoted-printable":

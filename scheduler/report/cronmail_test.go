@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/smtptest"
 )
@@ -41,7 +42,7 @@ func TestCronMail(t *testing.T) {
 	b := newFixture(t, Config{})
 	b.send(&Hooks{CronMail: &CronMail{
 		To: []string{"root", "ops@example.org"}, From: "cron@example.org", Login: "root", Home: "/root",
-		ContentType: "text/html; charset=utf-8\nBcc: x", Variables: []string{"HOME=/root\nBcc: x"},
+		ContentType: "text/html; charset=utf-8\nBcc: x", Variables: []string{"HOME=/root\nBcc: x", "SHELL=/bin/sh"},
 	}}, cronReport(".\nfirst\nlast\n"))
 	b.wantNoFailure(t)
 	got, err := os.ReadFile(record)
@@ -49,8 +50,7 @@ func TestCronMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	arguments, message, _ := strings.Cut(string(got), "\n")
-	assert.Subset(t, strings.Fields(arguments), []string{"-t", "-i"}, "arguments of sendmail")
-	assert.Regexp(t, `-f cron@example\.org$`, arguments, "arguments of sendmail")
+	assert.Equal(t, "-i -t -f cron@example.org", arguments, "arguments, which BusyBox must know too")
 	header, subject, body := readMail(t, message)
 	host, _ := os.Hostname()
 	host, _, _ = strings.Cut(host, ".")
@@ -59,16 +59,43 @@ func TestCronMail(t *testing.T) {
 	}
 	assert.Equal(t, "root, ops@example.org", header.Get("To"), "To header")
 	assert.Empty(t, header.Get("Bcc"), "Bcc header")
-	assert.Equal(t, "<HOME=/root Bcc: x>", header.Get("X-Cron-Env"), "X-Cron-Env header")
+	assert.Equal(t, `"Cron Daemon" <cron@example.org>`, header.Get("From"), "From header")
+	assert.Equal(t, []string{"<HOME=/root Bcc: x>", "<SHELL=/bin/sh>"}, header["X-Cron-Env"], "X-Cron-Env headers")
 	assert.Equal(t, "text/plain; charset=UTF-8", header.Get("Content-Type"), "content type")
 	assert.Equal(t, ".\nfirst\nlast\n", body, "body")
 }
 
-func TestCronMailNamesTheTransferEncoding(t *testing.T) {
-	for encoding, want := range map[string]string{"": "8bit", "Base64": "base64", "7bit\nBcc: x": "8bit"} {
-		mail := CronMail{TransferEncoding: encoding}
-		message := mail.sendmail("sendmail", cronReport(""), "subject", "NDIK\n").Input
-		assert.Contains(t, message, "\nContent-Transfer-Encoding: "+want+"\n", "message with the encoding %q", encoding)
+// throughSendmail returns the message that sendmail gets for a report.
+func throughSendmail(t *testing.T, hooks *Hooks, report *Report) string {
+	t.Helper()
+	record := fakeSendmail(t, "0")
+	b := newFixture(t, Config{})
+	b.send(hooks, report)
+	b.wantNoFailure(t)
+	got, err := os.ReadFile(record)
+	require.NoError(t, err)
+	_, message, _ := strings.Cut(string(got), "\n")
+	return message
+}
+
+func TestCronMailKeepsItsTypeAndEncoding(t *testing.T) {
+	const plain = "text/plain; charset=UTF-8"
+	longLine := strings.Repeat("x", maxMailLine+1) + "\n"
+	for _, c := range []struct{ kind, encoding, output, wantKind, wantEncoding, wantBody string }{
+		{"", "", "a=ü\n", plain, "8bit", "a=ü\n"},
+		{"", "", longLine, plain, "quoted-printable", longLine},
+		{"", "7bit\nBcc: x", "a\n", plain, "8bit", "a\n"},
+		{"text/html; charset=us-ascii", "", "a\n", "text/html; charset=us-ascii", "8bit", "a\n"},
+		{`text/html; charset="a b"`, "", "a\n", "text/html; charset=UTF-8", "8bit", "a\n"},
+		{"", "quoted-printable", "gr=C3=BCn\n", plain, "quoted-printable", "grün\n"},
+		{"image/png", "Base64", "/w0K\n", "image/png; charset=UTF-8", "base64", "/w0K\n"},
+		{"multipart/mixed; boundary=b", "", longLine, "multipart/mixed; boundary=b; charset=UTF-8", "8bit", longLine},
+	} {
+		mail := &CronMail{To: []string{"root"}, ContentType: c.kind, TransferEncoding: c.encoding}
+		header, _, body := readMail(t, throughSendmail(t, &Hooks{CronMail: mail}, cronReport(c.output)))
+		assert.Equal(t, c.wantKind, header.Get("Content-Type"), "type for %q and %q", c.kind, c.encoding)
+		assert.Equal(t, c.wantEncoding, header.Get("Content-Transfer-Encoding"), "encoding for %q and %q", c.kind, c.encoding)
+		assert.Equal(t, c.wantBody, body, "body for %q and %q", c.kind, c.encoding)
 	}
 }
 

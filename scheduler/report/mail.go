@@ -73,6 +73,21 @@ func (m *Mail) showsOutputOf(r *Report) bool {
 	return showsStdout || showsStderr
 }
 
+// maxHeaderText limits the text of a header, in characters. A line of a mail has at most 998 bytes (RFC 5322), and the
+// library can fold a header only between words.
+const maxHeaderText = 900
+
+// newMail returns a message with the headers that all mails have.
+func (o *outgoing) newMail(subject string) *gomail.Msg {
+	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	msg.Subject(first(subject, maxHeaderText))
+	msg.SetDateWithValue(time.Now().UTC())
+	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
+	msg.SetUserAgent(o.reporter.userAgent())
+	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies
+	return msg
+}
+
 // transfer composes the message and returns its sender.
 func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	from, err := ParseAddresses(m.From)
@@ -83,14 +98,9 @@ func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	if err != nil {
 		return nil, fmt.Errorf("to: %w", err)
 	}
-	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	msg := o.newMail(subject)
 	msg.FromMailAddress(from[0])
 	msg.ToMailAddress(to...)
-	msg.Subject(subject)
-	msg.SetDateWithValue(time.Now().UTC())
-	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
-	msg.SetUserAgent(o.reporter.userAgent())
-	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies
 
 	t := &mailTransfer{Mail: m, reporter: o.reporter, job: o.report.Job, msg: msg, body: body, reached: func() { o.partlyAccepted = true }}
 	t.limitBody(len(body))

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,8 +29,22 @@ func (s *Shell) argv() []string {
 	return run.ShellArgv(s.Shell, s.Line)
 }
 
-// errExitCode marks a command that has ended by itself with a code other than 0.
-var errExitCode = errors.New("exit code")
+// exitError describes a command that has ended by itself with a code other than 0.
+type exitError struct {
+	code   int
+	stderr string // "" unless it was captured
+}
+
+// maxExitReason is how many characters of standard error an exitError shows.
+const maxExitReason = 500
+
+func (e *exitError) Error() string {
+	text := "exit code " + strconv.Itoa(e.code)
+	if reason := oneLine(SingleLine(e.stderr)); reason != "" {
+		text += ": " + first(reason, maxExitReason)
+	}
+	return text
+}
 
 // commandSender returns a sender that runs a command with a time limit.
 func (o *outgoing) commandSender(spec run.Spec) sender {
@@ -50,7 +63,7 @@ func (o *outgoing) commandSender(spec run.Spec) sender {
 		case result.Cancelled:
 			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
 		case result.ExitCode != 0:
-			return "", fmt.Errorf("%w %d", errExitCode, result.ExitCode)
+			return "", &exitError{result.ExitCode, result.Stderr.Text}
 		}
 		return "exit code 0", nil
 	}
