@@ -41,6 +41,8 @@ func (a *Agent) showRound(ctx context.Context, q peer.RoundQuery) (api.Chain, er
 	return a.inspector.Round(ctx, q)
 }
 
+func (a *Agent) membersBefore(release string) []string { return a.inspector.MembersBefore(release) }
+
 func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }
 
 func (a *Agent) awaitClaims(ctx context.Context) { a.dispatcher.AwaitClaims(ctx) }

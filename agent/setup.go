@@ -105,8 +105,7 @@ func (a *Agent) wireCluster() {
 	a.peers = &peer.Client{Node: local}
 	a.applied = apply.New(applyAdapter{
 		base: a.base, members: members, settings: a.membership.settings, peers: a.peers,
-		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext,
-		membersBefore: func(release string) []string { return a.inspector.MembersBefore(release) }, // The inspector is built later.
+		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext, membersBefore: a.membersBefore,
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
