@@ -202,7 +202,7 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [knows TIME] [again [with]] [JOB=RESULT[@[ASKED]]]...].
+// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [and JOB] [knows TIME] [again [with]] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: JobID(args[1]), At: w.now, Again: slices.Contains(args, "again")}
@@ -214,6 +214,9 @@ func (w *world) parseRequest(args []string) Request {
 	}
 	if slices.Contains(args, "with") {
 		q.With = []JobID{q.Job}
+	}
+	if i := slices.Index(args, "and"); i >= 0 {
+		q.With = append(q.With, JobID(args[i+1]))
 	}
 	if slices.Contains(args, "if-not-repeated") {
 		q.IfRevision = new(Round).Revision()
