@@ -11,8 +11,8 @@
 // A run is over when its process has ended and every captured stream has reached its
 // end. A process left in the background may keep a pipe open for ever, so the streams are
 // cut DrainWait after the end of the first process, with a note in the Result. What is
-// written later is discarded on Linux; elsewhere the pipe is closed, and writing to it
-// raises SIGPIPE.
+// written later is only masked and re-emitted. After this process has exited, it is discarded
+// on Linux; elsewhere the pipe is then closed, and writing to it raises SIGPIPE.
 //
 // Cancel and ExecutionTimeout send SIGTERM to the run's processes, and SIGKILL after KillTimeout. Such a run waits until
 // they have all ended, even if the first process exits earlier. On Linux, the run's processes are its session, its
@@ -26,7 +26,8 @@
 // a busy machine, because each fork waits until its child has called exec, and the waits can then overlap.
 //
 // Nothing is left when Done is closed, except a goroutine that is stuck in a Write to Spec.Stdout or
-// Spec.Stderr, or on a dead mount. It stays until that call returns.
+// Spec.Stderr, or on a dead mount. It stays until that call returns. The goroutine of a stream that was cut
+// stays until the last process has closed that stream.
 //
 // # Output
 //

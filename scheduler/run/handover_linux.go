@@ -150,7 +150,7 @@ func (h *Handover) Release() {
 	h.Child = false
 	for _, s := range h.Streams {
 		if s != nil && s.Pipe != 0 && h.Exit != nil { // that agent could not find the processes that still write
-			abandon(os.NewFile(uintptr(s.Pipe), "pipe"))
+			relay(os.NewFile(uintptr(s.Pipe), "pipe")).Close()
 			s.Pipe = 0
 		}
 	}

@@ -104,8 +104,8 @@ func newPipe() (r, w *os.File, err error) { return os.Pipe() }
 
 func inodeOf(int) uint64 { return 0 }
 
-// abandon closes a pipe that other processes still write to.
-func abandon(pipe *os.File) { pipe.Close() }
+// relay returns its argument, so the processes that still write to the pipe get SIGPIPE after the agent has exited.
+func relay(pipe *os.File) *os.File { return pipe }
 
 // IsReaper reports whether orphans become children of this process.
 func IsReaper() bool { return false }

@@ -34,13 +34,24 @@ func inodeOf(fd int) uint64 {
 	return stat.Ino
 }
 
-// abandon hands the pipe of a finished run to a detached process that discards its content. A daemon that
-// the job started then neither blocks nor gets SIGPIPE, even after this agent has exited.
-func abandon(pipe *os.File) {
-	defer pipe.Close()
+// relay passes the pipe of a finished run to a detached process, and returns the pipe to which that process copies it.
+// Once the returned pipe is closed, the process discards the rest. A daemon that the job started then neither blocks
+// nor gets SIGPIPE, even after this agent has exited. If there is no shell, relay returns its argument.
+func relay(pipe *os.File) *os.File {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return pipe
+	}
+	defer w.Close()
 	_ = syscall.SetNonblock(int(pipe.Fd()), false)
-	cmd := exec.Command("/bin/sh", "-c", "exec 3<&0; cat <&3 3<&- >/dev/null 2>&1 &")
-	cmd.Stdin, cmd.Dir, cmd.Env = pipe, "/", []string{"PATH=/usr/bin:/bin"}
+	cmd := exec.Command("/bin/sh", "-c", "exec 3<&0; { cat || exec cat >/dev/null; } <&3 3<&- &")
+	cmd.Stdin, cmd.Stdout = pipe, w
+	cmd.Dir, cmd.Env = "/", []string{"PATH=/usr/bin:/bin"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	_ = cmd.Run() // without a shell and cat, the writer blocks once the pipe is full
+	if cmd.Run() != nil {
+		r.Close()
+		return pipe
+	}
+	pipe.Close()
+	return r
 }

@@ -13,7 +13,7 @@ import (
 
 const (
 	// DrainWait is how long the captured streams may stay open after the process
-	// has ended before they are closed.
+	// has ended before they are cut.
 	DrainWait = 5 * time.Second
 
 	// stuckWait is how long a run waits for a stream after closing its pipe. The stream ends immediately

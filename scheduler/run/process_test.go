@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -314,6 +315,20 @@ func TestHelperThatKeepsThePipe(t *testing.T) {
 	if err := syscall.Kill(helper, 0); err != nil {
 		t.Errorf("the helper is gone: %v", err)
 	}
+}
+
+func TestHelperIsForwardedAfterTheRun(t *testing.T) {
+	t.Parallel()
+	spec := shell(`(until [ -e go ]; do sleep 0.05; done; printf 'late long-secret') 2>&- & echo early`)
+	out := &testutil.Buffer{}
+	spec.Dir, spec.Stdout = t.TempDir(), out
+	spec.Secrets = func() []string { return []string{"long-secret"} }
+	p := Start(spec)
+	assert.Equal(t, "early\n", finish(t, p).Stdout.Text, "captured output")
+
+	require.NoError(t, os.WriteFile(filepath.Join(spec.Dir, "go"), nil, 0o600))
+	testutil.Await(t, "the masked line of the helper", func() bool { return out.String() == "early\nlate ***\n" })
+	assert.Len(t, p.Log().Last(LogLines), 1, "lines in the log of the run")
 }
 
 func TestCancelEndsTheWaitForAHelper(t *testing.T) {

@@ -96,21 +96,31 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 // pump reads the stream to its end, or until it is cut. Its buffer follows the size of the reads, so that a
 // quiet stream costs little more than its goroutine.
 func (s *stream) pump() {
-	defer s.finish()
 	for chunk := make([]byte, minChunk); ; {
 		n, err := s.file.Read(chunk)
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded) && !s.handedOver.Load():
-			go abandon(s.file) // ends as soon as the pipe is handed over
+			s.finish()
+			s.rest().pump()
 			return
 		case err != nil:
 			s.file.Close()
+			s.finish()
 			return
 		}
 		s.take(chunk[:n])
 		if n == len(chunk) && n < chunkSize || n < len(chunk)/16 && len(chunk) > minChunk {
 			chunk = make([]byte, min(max(4*n, minChunk), chunkSize))
 		}
+	}
+}
+
+// rest returns the stream of what background processes write after a cut. It only masks and re-emits its lines.
+func (s *stream) rest() *stream {
+	_ = s.file.SetReadDeadline(time.Time{}) // The file has accepted the deadline of the cut.
+	return &stream{
+		name: s.name, job: s.job, format: s.format, max: s.max, out: s.out, logger: s.logger,
+		tempDir: s.tempDir, secrets: s.secrets, log: newLog(), done: make(chan struct{}), file: relay(s.file),
 	}
 }
 
@@ -280,7 +290,7 @@ func (s *stream) finish() {
 	close(s.done)
 }
 
-// cut ends the stream while other processes still write to it.
+// cut ends the capture of the stream while other processes still write to it.
 func (s *stream) cut() {
 	if s.file.SetReadDeadline(time.Unix(1, 0)) != nil { // Windows has none for pipes
 		s.file.Close()
