@@ -131,6 +131,21 @@ func (c *Client) Address() string { return c.address }
 // Close drops idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
+// RoundTrip sends a request to the agent, so that the client can be the transport of a reverse proxy. Only the path and
+// the query of the request's URL are used. A request without the header Authorization gets the client's token.
+func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
+	target, err := url.Parse(c.base + r.URL.RequestURI())
+	if err != nil {
+		return nil, err
+	}
+	r = r.Clone(r.Context())
+	r.URL, r.Host = target, ""
+	if c.token != "" && r.Header.Get("Authorization") == "" {
+		r.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	return c.http.Transport.RoundTrip(r)
+}
+
 // JobSetID returns the id of the agent's job set.
 func (c *Client) JobSetID(ctx context.Context) (JobSetID, error) {
 	return get[JobSetID](ctx, c, "/job-set-id")
