@@ -37,7 +37,7 @@ var mayImport = map[string][]string{
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
 		"internal/safefile", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
 		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",
-		"scheduler/valuefile",
+		"scheduler/valuefile", "ui",
 	},
 
 	// Only the agent sees its parts together.

@@ -28,6 +28,8 @@ type base struct {
 	instanceID string // of this process
 	dataInUse  string // the data directory, if any; a reload cannot change it
 
+	isInDefaultDir bool // dataInUse is the default data directory, possibly by a different path
+
 	name   atomic.Pointer[string]             // of this node
 	config atomic.Pointer[config.Config]      // in effect
 	loaded atomic.Pointer[inspect.LoadStatus] // the result of the latest load attempt

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -31,11 +30,7 @@ func (b *base) storeCrontabAccounts(cfg *config.Config) {
 	if !b.durable() || len(cfg.Crontabs) == 0 || maps.Equal(cfg.CrontabAccounts, storedCrontabAccounts(b.dataInUse)) {
 		return
 	}
-	data, _ := json.Marshal(cfg.CrontabAccounts) // only strings and numbers
-	path := filepath.Join(b.dataInUse, crontabAccountsFile)
-	// A disk that hangs must not block the reload.
-	_, err := readfile.Within(path, func() (any, error) { return nil, pki.WriteFile(path, data, 0o600) })
-	if err != nil {
+	if err := b.storeJSON(crontabAccountsFile, cfg.CrontabAccounts); err != nil {
 		b.log.Warn("cannot store the accounts of the crontabs", "error", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -35,10 +36,11 @@ func (b *base) defaultDataDirStatus() (exists, isInUse bool) {
 
 func (b *base) outdatedMark() string { return b.opts.DefaultDataDir() + outdatedSuffix }
 
-// markUnusedDefaultDataDir marks the default data directory if it exists and this agent does not use it. It reports whether
-// it has done so. A failure does not stop the agent, just as a full disk does not.
-func (b *base) markUnusedDefaultDataDir() bool {
-	if exists, isInUse := b.defaultDataDirStatus(); !exists || isInUse {
+// markUnusedDefaultDataDir marks the default data directory if this agent runs that directory's jobs without it. It reports
+// whether it has done so. A failure does not stop the agent, just as a full disk does not.
+func (b *base) markUnusedDefaultDataDir(cfg *config.Config) bool {
+	exists, isInUse := b.defaultDataDirStatus()
+	if !exists || isInUse || !mayHaveUsed(cfg, b.opts.DefaultDataDir()) {
 		return false
 	}
 	err := pki.WriteFile(b.outdatedMark(), nil, 0o600)
@@ -47,6 +49,13 @@ func (b *base) markUnusedDefaultDataDir() bool {
 			"directory", b.opts.DefaultDataDir(), "error", err)
 	}
 	return err == nil
+}
+
+// mayHaveUsed reports whether a directory may have states of the jobs of cfg. That includes a directory without a
+// readable list of jobs.
+func mayHaveUsed(cfg *config.Config, dir string) bool {
+	jobs := readDirJobs(dir)
+	return jobs == nil || cfg.Incomplete || jobs.overlap(cfg)
 }
 
 // dataDirIsMarked reports whether this agent uses the default data directory, and that directory has a mark.

@@ -11,16 +11,29 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // withDefaultDir returns the options of an agent whose configuration has the given text, and a job that runs at each start.
 func withDefaultDir(t *testing.T, text string) Options {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "agent.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(text+"\njobs: [{name: boot, command: 'true', schedule: '@reboot'}]\n"), 0o600))
 	log := &testutil.Buffer{}
-	return Options{ConfigFiles: []string{file}, StateDir: t.TempDir(), Stdout: log, Stderr: log}
+	o := Options{Account: AccountPaths{DataDir: filepath.Join(t.TempDir(), "default")}, Stdout: log, Stderr: log}
+	return withFile(t, o, text+"\n"+bootJob)
+}
+
+const (
+	bootJob  = "jobs: [{name: boot, command: 'true', schedule: '@reboot'}]"
+	otherJob = "jobs: [{name: other, command: 'true', schedule: manual}]"
+)
+
+// withFile returns the options of an agent of the same account, whose configuration is a new file.
+func withFile(t *testing.T, o Options, text string) Options {
+	t.Helper()
+	o.ConfigFiles = []string{filepath.Join(t.TempDir(), "agent.yaml")}
+	require.NoError(t, os.WriteFile(o.ConfigFiles[0], []byte(text), 0o600))
+	return o
 }
 
 func awaitBootRuns(t *testing.T, a *Agent, want int) {
@@ -42,7 +55,7 @@ func TestDefaultDataDirKeepsTheHistory(t *testing.T) {
 	t.Parallel()
 	o := withDefaultDir(t, "")
 	for start := 1; start <= 2; start++ {
-		a := launch(t, o)
+		a := launch(t, withFile(t, o, bootJob)) // Each release has its own path.
 		awaitBootRuns(t, a, start)
 		require.NoError(t, a.Reload(t.Context()))
 		assert.Empty(t, notInEffect(a), "problems")
@@ -51,21 +64,86 @@ func TestDefaultDataDirKeepsTheHistory(t *testing.T) {
 	assert.Contains(t, o.Stderr.(*testutil.Buffer).String(), o.DefaultDataDir(), "log")
 }
 
-func TestDefaultDataDirDependsOnTheCommandLine(t *testing.T) {
+func TestHashedDataDirHasTheNameOfVersion011(t *testing.T) {
 	t.Parallel()
 	dir := func(node string, paths ...string) string {
-		return Options{StateDir: "/state", ConfigDirs: paths, NodeName: node}.DefaultDataDir()
+		return Options{Account: AccountPaths{DataDir: "/state/default"}, ConfigDirs: paths, NodeName: node}.hashedDataDir()
 	}
-	// An agent would lose its data if a new version chose a different name.
 	assert.Equal(t, "/state/yacron2.d-0c763cf242a9", dir("", "/etc/yacron2.d"), "the usual directory")
 	assert.Equal(t, dir("", "/a", "/b"), dir("", "/b/", "/a"), "the same paths, written differently")
 	working, err := os.Getwd()
 	require.NoError(t, err)
 	assert.Equal(t, dir("", filepath.Join(working, "conf")), dir("", "conf"), "a relative path")
-	assert.NotEqual(t, dir("", "/a/conf"), dir("", "/b/conf"), "different paths")
-	assert.NotEqual(t, dir("", "/a"), dir("", "/a", "/b"), "an additional path")
 	assert.NotEqual(t, dir("x", "/a"), dir("y", "/a"), "different nodes")
-	assert.Empty(t, Options{StateDir: "/state", Dev: true}.DefaultDataDir(), "-dev")
+}
+
+func TestHashedDataDirStaysInUse(t *testing.T) {
+	t.Parallel()
+	first := withDefaultDir(t, "")
+	second := withFile(t, first, otherJob)
+	for _, o := range []Options{first, second} {
+		require.NoError(t, os.Mkdir(o.hashedDataDir(), 0o700))
+	}
+	a := launch(t, first)
+	awaitBootRuns(t, a, 1)
+	assert.Equal(t, first.hashedDataDir(), a.DataDir(), "directory of the first agent")
+	assert.Equal(t, second.hashedDataDir(), launch(t, second).DataDir(), "directory of the second agent")
+	require.NoError(t, a.Stop(t.Context()))
+
+	moved := launch(t, withFile(t, first, bootJob))
+	assert.Equal(t, first.hashedDataDir(), moved.DataDir(), "directory after a change of the paths")
+	awaitBootRuns(t, moved, 2)
+}
+
+func TestSecondAgentDoesNotStartInTheDefaultDataDir(t *testing.T) {
+	t.Parallel()
+	o := withDefaultDir(t, "")
+	launch(t, o)
+	_, err := New(o)
+	require.ErrorIs(t, err, history.ErrLocked)
+	assert.NoFileExists(t, o.DefaultDataDir()+outdatedSuffix)
+}
+
+func TestOtherJobsDoNotDropPausesOrPendingWork(t *testing.T) {
+	t.Parallel()
+	const retries = "jobs: [{name: boot, command: 'false', schedule: '@reboot', onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}}]"
+	for name, test := range map[string]struct {
+		first, second     string
+		paused, isRefused bool
+	}{
+		"nothing to lose": {first: bootJob, second: otherJob},
+		"a pause":         {first: bootJob, second: otherJob, paused: true, isRefused: true},
+		"a retry":         {first: retries, second: otherJob, isRefused: true},
+		"a renamed job":   {first: bootJob, second: "jobs: [{name: new, renamedFrom: boot, command: 'true', schedule: manual}]", paused: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := withFile(t, withDefaultDir(t, ""), test.first)
+			a := launch(t, o)
+			awaitBootRuns(t, a, 1)
+			if test.paused {
+				require.NoError(t, a.history.Pauses.Set(history.Pause{Job: "boot", Since: time.Now()}))
+			}
+			require.NoError(t, a.Stop(t.Context()))
+
+			if !test.isRefused {
+				launch(t, withFile(t, o, test.second))
+				return
+			}
+			_, err := New(withFile(t, o, test.second))
+			require.ErrorContains(t, err, `pauses or pending work of other jobs, such as "boot"`)
+			pause, _ := launch(t, o).history.Pause("boot")
+			assert.Equal(t, test.paused, pause.Active(time.Now()), "whether the job is paused after the refusal")
+		})
+	}
+}
+
+func TestOtherJobsDoNotMarkTheDefaultDataDir(t *testing.T) {
+	t.Parallel()
+	o := withDefaultDir(t, "")
+	launch(t, o)
+	launch(t, withFile(t, o, `dataDir: ""`+"\n"+otherJob))
+	assert.NoFileExists(t, o.DefaultDataDir()+outdatedSuffix)
 }
 
 func TestEmptyDataDirAsksForMemory(t *testing.T) {
@@ -79,30 +157,24 @@ func TestEmptyDataDirAsksForMemory(t *testing.T) {
 
 func TestUnusableDefaultDataDirIsAProblem(t *testing.T) {
 	t.Parallel()
-	for cause, spoil := range map[string]func(*testing.T, Options){
-		"in use by another process": func(t *testing.T, o Options) { launch(t, o) },
-		"not a directory":           func(t *testing.T, o Options) { require.NoError(t, os.WriteFile(o.DefaultDataDir(), nil, 0o600)) },
-	} {
-		t.Run(cause, func(t *testing.T) {
-			o := withDefaultDir(t, "")
-			spoil(t, o)
-			require.NoError(t, Check(o), "check before an upgrade in place")
-			a := launch(t, o)
-			awaitBootRuns(t, a, 1)
-			assert.Contains(t, notInEffect(a), cause, "problems")
-			require.NoError(t, a.Reload(t.Context()))
-			assert.Contains(t, notInEffect(a), cause, "problems after a reload")
+	const cause = "not a directory"
+	o := withDefaultDir(t, "")
+	require.NoError(t, os.WriteFile(o.DefaultDataDir(), nil, 0o600))
+	require.NoError(t, Check(o), "check before an upgrade in place")
+	a := launch(t, o)
+	awaitBootRuns(t, a, 1)
+	assert.Contains(t, notInEffect(a), cause, "problems")
+	require.NoError(t, a.Reload(t.Context()))
+	assert.Contains(t, notInEffect(a), cause, "problems after a reload")
 
-			require.NoError(t, os.WriteFile(o.ConfigFiles[0], []byte(`dataDir: ""`), 0o600))
-			require.NoError(t, a.Reload(t.Context()))
-			assert.Empty(t, notInEffect(a), "problems once memory is asked for")
-		})
-	}
+	require.NoError(t, os.WriteFile(o.ConfigFiles[0], []byte(`dataDir: ""`), 0o600))
+	require.NoError(t, a.Reload(t.Context()))
+	assert.Empty(t, notInEffect(a), "problems once memory is asked for")
 }
 
-// inMemory returns the options with which the same agent has no default directory, as in version 0.10.
+// inMemory returns the options with which the same agent has no default directory.
 func inMemory(o Options) Options {
-	o.StateDir = ""
+	o.Account.DataDir = ""
 	return o
 }
 
@@ -156,13 +228,19 @@ func TestUpgradeDoesNotReopenAnOutdatedDefaultDataDir(t *testing.T) {
 	assert.Contains(t, notInEffect(a), "delete its outdated contents", "problems")
 }
 
+func TestUpgradeFromMemoryAcceptsALockedDefaultDataDir(t *testing.T) {
+	t.Parallel()
+	o := withDefaultDir(t, "")
+	launch(t, o)
+	a := upgradeInPlace(t, launch(t, inMemory(o)), o)
+	assert.Contains(t, notInEffect(a), "in use by another process", "problems")
+}
+
 func TestReturnToTheDefaultDataDirFencesItsStates(t *testing.T) {
 	t.Parallel()
 	for name, runWithout := range map[string]func(*testing.T, Options){
-		"locked": func(t *testing.T, o Options) {
-			holder := launch(t, o)
-			require.NoError(t, launch(t, o).Stop(t.Context()))
-			require.NoError(t, holder.Stop(t.Context()))
+		"memory, from a different path": func(t *testing.T, o Options) {
+			require.NoError(t, launch(t, withFile(t, o, `dataDir: ""`+"\n"+bootJob)).Stop(t.Context()))
 		},
 		"different directory": func(t *testing.T, o Options) {
 			o.DataDir = t.TempDir()
@@ -198,12 +276,8 @@ func TestUpgradeIgnoresTheMarkOfASecondAgent(t *testing.T) {
 	t.Parallel()
 	o := withDefaultDir(t, "")
 	holder := launch(t, o)
-	require.NoError(t, launch(t, o).Stop(t.Context()))
+	second := o
+	second.DataDir = t.TempDir()
+	require.NoError(t, launch(t, second).Stop(t.Context()))
 	assert.Zero(t, upgradeInPlace(t, holder, o).history.LocalKV.Fence(), "fence")
-}
-
-func TestAccountStateDirFollowsXDG(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("XDG_STATE_HOME", dir)
-	assert.Equal(t, filepath.Join(dir, "yacron2"), AccountStateDir())
 }

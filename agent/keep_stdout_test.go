@@ -11,7 +11,6 @@ func TestKeptOutputIsStoredButNotReported(t *testing.T) {
 	t.Parallel()
 	receiver := webhooktest.New(t, nil)
 	a := startAgent(t, `
-history: {keepStdout: true}
 jobs:
   - name: talks
     schedule: manual

@@ -29,8 +29,8 @@ type Options struct {
 	// Dev runs a built-in single-node configuration instead of files.
 	Dev bool
 
-	// StateDir contains the default data directories; see AccountStateDir. If it is empty, the default is memory.
-	StateDir string
+	// Account has the default data directory and socket; see OwnPaths. Without them, the defaults are memory and no API.
+	Account AccountPaths
 
 	DataDir   string // if empty, the configured directory is used, or else DefaultDataDir
 	LogLevel  string // trace, debug, info, warn or error
@@ -149,7 +149,8 @@ func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
-	s.Staged, s.DefaultDataDir = opts.Staged, opts.DefaultDataDir()
+	s.Staged = opts.Staged
+	s.DefaultDataDir, s.DefaultSocket = opts.DefaultDataDir(), opts.Account.Socket
 	s.Host = opts.host()
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
@@ -173,9 +174,7 @@ web:
 ` + DevJobs
 
 // DevJobs is the YAML of the jobs of Options.Dev, with the settings that most people want.
-const DevJobs = `history:
-  keepStdout: true                    # keep standard output for "job logs"
-defaults:
+const DevJobs = `defaults:
   concurrencyPolicy: Forbid           # no new run while one is in progress
   executionTimeout: 1h                # end a run that hangs
 jobs:

@@ -274,6 +274,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	markApplyInUse(cfg, a.dataInUse)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 	a.storeCrontabAccounts(cfg)
+	a.storeDirJobs(cfg)
 	a.rememberPeers(cfg.Cluster)
 	a.jobFiles.Loaded(a.history, cfg, a.clock.Now())
 }

@@ -47,7 +47,11 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	if err != nil {
 		return err
 	}
-	a.defaultDataDirIsMarked = a.markUnusedDefaultDataDir()
+	_, a.isInDefaultDir = a.defaultDataDirStatus()
+	a.defaultDataDirIsMarked = a.markUnusedDefaultDataDir(cfg)
+	if a.isInDefaultDir && a.opts.usesDefaultDataDir(cfg) {
+		a.linkHashedDataDir()
+	}
 	if cfg.Cluster == nil {
 		a.history.Silences().MoveTo(a.node())
 	}

@@ -28,11 +28,7 @@ func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	if c := cfg.Cluster; c != nil {
 		// Ignore a mismatch of node names, because the agent may get its name from the command line.
 		if err := checkStates(cfg, dataDir, c.NodeName); errors.Is(err, states.ErrDamaged) {
-			effect := "the agent does not start: "
-			if opts.usesDefaultDataDir(cfg) {
-				effect = "the agent cannot use its default directory: "
-			}
-			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: effect + err.Error()})
+			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: "the agent does not start: " + err.Error()})
 		}
 	}
 	left, _ := findLeftover(cfg, dataDir)

@@ -21,9 +21,11 @@ import (
 )
 
 func agentCommand(c *command) action {
-	c.describe("Run the agent", "[options]", `
+	c.describe("Run the agent", "[options] [PATH ...]", `
 Runs the agent in the foreground and logs to standard error. Job output goes to
-standard output and standard error.
+standard output and standard error. Each PATH is a configuration file, a crontab
+or a directory. Unless web.listen is set, the other commands of the same account
+reach the agent through a private socket.
 
   SIGINT, SIGTERM  start no more jobs, hand over leadership, wait for running jobs
   SIGQUIT          the same, if the agent is PID 1 of a container
@@ -37,7 +39,7 @@ Supports systemd's Type=notify and watchdog.
 Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`)
 	o := c.sourceFlags()
 	c.flags.BoolVar(&o.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
-	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, the agent uses a directory in its account's state directory, and logs the path.")
+	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, the agent uses its account's default directory, and logs the path.")
 	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
 	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
 	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
@@ -46,8 +48,8 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 		switch {
 		case *check != 0 && *check != agent.HandoverFormat:
 			return usagef("handover format %d is not supported by this version", *check)
-		case o.Dev && (o.given() || o.DataDir != ""):
-			return usagef("-dev does not read or write files: omit -config-dir, -config-file and -data-dir")
+		case o.Dev && (o.given() || len(c.args) > 0 || o.DataDir != ""):
+			return usagef("-dev does not read or write files: omit the paths, -config-dir, -config-file and -data-dir")
 		case o.LogLevel != "" && !slices.Contains(api.LogLevels(), o.LogLevel):
 			return usagef("unknown log level %q: must be one of %s", o.LogLevel, strings.Join(api.LogLevels(), ", "))
 		case o.LogFormat != "" && o.LogFormat != "text" && o.LogFormat != "json":
@@ -159,7 +161,7 @@ Its API is on %[1]s. Try, in another terminal:
   yacron2 run hello             or  curl -X POST %[1]s/jobs/hello/start
   yacron2 job history hello     or  curl %[1]s/jobs/hello/runs
 
-Ctrl-C stops it. To run your own jobs: yacron2 agent -config-dir DIR
+Ctrl-C stops it. To run your own jobs: yacron2 agent jobs.yaml
 
 `
 

@@ -400,7 +400,7 @@ func TestAgentMisuse(t *testing.T) {
 		`unknown log format "xml": must be text`:         {"-log-format=xml"},
 		"-dev does not read or write files":              {"-dev", "-config-dir=x"},
 		"does not read or write files":                   {"-dev", "-data-dir=x"},
-		`unexpected argument "x"`:                        {"x"},
+		"omit the paths":                                 {"-dev", "x"},
 	} {
 		run(t, nil, append([]string{"agent"}, args...)...).expect(t, exitMisuse, nil, []string{want, "hint: yacron2 agent -help"})
 	}

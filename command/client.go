@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -42,7 +43,7 @@ type connection struct {
 // clientFlags adds the options that say where the agent is.
 func (c *command) clientFlags() {
 	c.flags.StringVar(&c.address, "address", c.Getenv(envAddress), "`URL` of the agent: http://HOST:PORT, https://HOST:PORT or unix:///PATH. Otherwise "+
-		envAddress+" is used, then "+packageSocket+" if it exists, then "+api.DefaultAddress+".")
+		envAddress+" is used, then this account's private socket, then "+packageSocket+", then "+api.DefaultAddress+".")
 	c.flags.Func("token", "Bearer `TOKEN` of the agent's API. Other accounts can see command lines, so prefer "+envToken+".", func(token string) error {
 		c.token, c.hasToken = token, true
 		return nil
@@ -51,27 +52,52 @@ func (c *command) clientFlags() {
 		envCAFile+" is used.")
 }
 
-// agentAddress returns the configured address of the agent or, without any, the socket if an
-// agent answers there. "" means the default of package api.
-func agentAddress(configured, socket string) string {
-	if configured != "" || socket == "" {
-		return configured
+// agentAddress returns the configured address of the agent or, without any, a socket on which an agent answers. "" means
+// the default of package api.
+func (c *command) agentAddress() string {
+	if c.address != "" {
+		return c.address
 	}
-	answers := func(network, address string) error {
-		conn, err := net.DialTimeout(network, address, time.Second)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
+	// Where accounts share a state directory, a different account could have put its socket there.
+	if safefile.IsOwn(c.Account.Socket) && probe("unix", c.Account.Socket) == nil {
+		return "unix://" + c.Account.Socket
 	}
-	err := answers("unix", socket)
-	if errors.Is(err, fs.ErrPermission) && answers("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")) != nil {
+	if c.Socket == "" {
+		return ""
+	}
+	err := probe("unix", c.Socket)
+	if errors.Is(err, fs.ErrPermission) && probe("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")) != nil {
 		err = nil // nothing else to ask: the error will say who may open the socket
 	}
 	if err != nil {
 		return ""
 	}
-	return "unix://" + socket
+	return "unix://" + c.Socket
+}
+
+// probe returns nil if a process accepts connections at an address.
+func probe(network, address string) error {
+	conn, err := net.DialTimeout(network, address, time.Second)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// checkOneAgent refuses a change if the command has chosen the account's agent, although the package's agent answers too.
+// A command that only reads says which agent it asks.
+func (c *command) checkOneAgent() error {
+	own, packaged := "unix://"+c.Account.Socket, "unix://"+c.Socket
+	if c.address != "" || c.client.Address() != own || c.Socket == "" || probe("unix", c.Socket) != nil {
+		return nil
+	}
+	if c.uses == changesAgent {
+		return usagef("two agents are running: choose one with -address or %s", envAddress).
+			withHint("this account's agent: %s", shellJoin("-address", own)).
+			withHint("the service: %s", shellJoin("-address", packaged))
+	}
+	c.warnf("two agents are running, and this is the answer of %s; for the service, add %s", own, shellJoin("-address", packaged))
+	return nil
 }
 
 // connect creates the client for the agent that the options name. The caller closes it.
@@ -86,7 +112,7 @@ func (c *command) connect() (err error) {
 			c.token = readfile.Value(text)
 		}
 	}
-	address, token := agentAddress(c.address, c.Socket), c.token
+	address, token := c.agentAddress(), c.token
 	if token == "" && !c.hasToken {
 		token = ownerToken(address)
 	}

@@ -48,9 +48,9 @@ type nodeSetup struct {
 
 func (c *command) nodeSetupFlags() *nodeSetup {
 	s := new(nodeSetup)
-	s.StateDir = c.StateDir
+	s.Account = c.Account
 	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, and the agent runs with -data-dir, with -node-name or under a different account.")
+	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, and the agent runs with -data-dir or under a different account.")
 	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
 	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
 	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
@@ -219,7 +219,7 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		return nil
 	}
 	web := cmp.Or(s.cfg.Web, &config.Web{})
-	if !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
+	if web.PrivateSocket == "" && !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
 		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
 		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token with the admin scope to web.tokens", packageSocket)
 	}

@@ -175,8 +175,8 @@ func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
 
 func TestClusterSetupFindsTheDefaultDataDir(t *testing.T) {
 	dir := jobsDir(t, "jobs: []\n")
-	c := &command{Env: Env{StateDir: t.TempDir()}}
-	s := &nodeSetup{source: source{agent.Options{ConfigDirs: []string{dir}, StateDir: c.StateDir}}, advertise: "127.0.0.1:1"}
+	c := &command{Env: Env{Account: agent.AccountPaths{DataDir: filepath.Join(t.TempDir(), "default")}}}
+	s := &nodeSetup{source: source{agent.Options{ConfigDirs: []string{dir}, Account: c.Account}}, advertise: "127.0.0.1:1"}
 	require.NoError(t, s.prepare(c))
-	assert.Equal(t, c.StateDir, filepath.Dir(s.dataDir), "parent of the data directory")
+	assert.Equal(t, c.Account.DataDir, s.dataDir, "data directory")
 }

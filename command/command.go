@@ -14,8 +14,8 @@ import (
 // command is one command of the program: its help, its options and its state during a run.
 type command struct {
 	Env
-	name     string   // as typed after the program's name
-	section  string   // heading in the list of commands; "" for a group, which is not listed
+	name     string // as typed after the program's name
+	uses     agentUse
 	takes    argument // its positional arguments
 	synopsis string   // what it does, in a few words
 	usage    string   // what follows the name
@@ -46,6 +46,7 @@ const (
 	argNone argument = iota
 	argJob
 	argJobs     // one job, or none
+	argJobPaths // one job, and any number of paths
 	argJobSet   // any number of names or patterns, which -label narrows
 	argNode     // one node, or none
 	argNodeTags // a node, and its tags as one word
@@ -111,11 +112,14 @@ func (c *command) Run(args []string) int {
 	if err := c.parse(args); err != nil {
 		return c.report(err)
 	}
-	if c.section == sectionCluster {
+	if c.uses != noAgent {
 		if err := c.connect(); err != nil {
 			return c.report(err)
 		}
 		defer c.client.Close()
+		if err := c.checkOneAgent(); err != nil {
+			return c.report(err)
+		}
 	}
 	return c.report(c.run(context.Background()))
 }
@@ -146,18 +150,21 @@ func (c *command) parse(args []string) error {
 		most = 0
 	case argNodeTags:
 		most = 2
-	case argPaths, argJobSet:
+	case argPaths, argJobPaths, argJobSet:
 		most = len(c.args)
 	}
 	if len(c.args) > 0 && (c.takes == argJob || c.takes == argJobs) {
 		c.job = c.args[0]
+	}
+	if len(c.args) > 0 && c.takes == argJobPaths {
+		c.job, c.args = c.args[0], c.args[1:]
 	}
 	switch {
 	case len(c.args) > most:
 		return c.unexpectedArgument(c.args[most])
 	case c.flags.Lookup("format") != nil && c.format != formatTable && c.format != formatJSON && (!c.csv || c.format != formatCSV):
 		return usagef("-format=%s: must be table%s or json", c.format, textIf(c.csv, ", csv"))
-	case c.takes == argJob && c.job == "":
+	case (c.takes == argJob || c.takes == argJobPaths) && c.job == "":
 		return usagef("a job name is required")
 	case c.takes == argJobSet:
 		return c.parseSelection()

@@ -14,21 +14,23 @@ import (
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
-// The headings of the list of commands, in order.
+// agentUse says what a command does with a running agent.
+type agentUse int
+
 const (
-	sectionRun     = "Everyday use"
-	sectionCluster = "More, with a running agent" // these commands have a client
-	sectionFiles   = "More, without an agent"
+	noAgent agentUse = iota // the command has no client
+	readsAgent
+	changesAgent
 )
 
-// commands returns all commands, in the order in which they are listed.
+// commands returns all commands. Each group is followed by its subcommands.
 func commands(env Env) (list []*command) {
 	// define adds the help and the options of a command, and returns its action.
-	add := func(name, section string, takes argument, define func(*command) action) {
-		c := &command{Env: env, name: name, section: section, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
+	add := func(name string, uses agentUse, takes argument, define func(*command) action) {
+		c := &command{Env: env, name: name, uses: uses, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
 		c.flags.SetOutput(io.Discard)
 		c.run = define(c)
-		if section == sectionCluster {
+		if uses != noAgent {
 			c.clientFlags()
 		}
 		if name != "agent" { // Unit files and images override an option by appending it.
@@ -41,73 +43,74 @@ func commands(env Env) (list []*command) {
 		}
 		list = append(list, c)
 	}
-	add("agent", sectionRun, argNone, agentCommand)
-	add("status", sectionCluster, argJobSet, statusCommand)
-	add("members", sectionCluster, argNone, membersCommand)
-	add("leader", sectionCluster, argNone, leaderCommand)
-	add("fleet", sectionCluster, argNone, fleetCommand)
-	add("node", "", argSubcommand, group("Take nodes out of service and back"))
-	add("node drain", sectionCluster, argNode, nodeDrainCommand)
-	add("node undrain", sectionCluster, argNode, nodeUndrainCommand)
-	add("why", sectionCluster, argJob, whyCommand)
-	add("run", sectionCluster, argJob, runCommand)
-	add("repair", sectionCluster, argJobSet, repairCommand)
-	add("cancel", sectionCluster, argJob, cancelCommand)
-	add("pause", sectionCluster, argJobSet, pauseCommand)
-	add("resume", sectionCluster, argJobSet, resumeCommand)
-	add("silence", sectionCluster, argJobSet, silenceCommand)
-	add("unsilence", sectionCluster, argJobSet, unsilenceCommand)
-	add("runs", sectionCluster, argJobSet, runsCommand)
-	add("audit", sectionCluster, argJobSet, auditCommand)
-	add("actions", sectionCluster, argNone, actionsCommand)
-	add("events", sectionCluster, argNone, eventsCommand)
-	add("monitor", sectionCluster, argNone, monitorCommand)
-	add("reload", sectionCluster, argNone, reloadCommand)
-	add("plan", sectionCluster, argPaths, planCommand)
-	add("apply", sectionCluster, argPaths, applyCommand)
-	add("report", "", argSubcommand, group("Test notifications"))
-	add("report test", sectionCluster, argJobs, reportTestCommand)
-	add("job", "", argSubcommand, group("Inspect and try jobs"))
-	add("job list", sectionCluster, argJobSet, jobListCommand)
-	add("job show", sectionCluster, argJob, jobShowCommand)
-	add("job history", sectionCluster, argJob, jobHistoryCommand)
-	add("job logs", sectionCluster, argJob, jobLogsCommand)
-	add("job try", sectionFiles, argJob, jobTryCommand)
-	add("chain", "", argSubcommand, group("Inspect, start, retry and approve chains of jobs"))
-	add("chain list", sectionCluster, argNone, chainListCommand)
-	add("chain show", sectionCluster, argJob, chainShowCommand)
-	add("chain run", sectionCluster, argJob, chainRunCommand)
-	add("chain retry", sectionCluster, argJob, chainRetryCommand)
-	add("chain approve", sectionCluster, argJob, chainApproveCommand)
-	add("cluster", "", argSubcommand, group("Create a cluster, and add and remove nodes"))
-	add("cluster init", sectionFiles, argNone, clusterInitCommand)
-	add("cluster invite", sectionCluster, argNode, clusterInviteCommand)
-	add("cluster join", sectionFiles, argToken, clusterJoinCommand)
-	add("cluster remove", sectionCluster, argNode, clusterRemoveCommand)
-	add("cluster demote", sectionCluster, argNode, clusterDemoteCommand)
-	add("cluster promote", sectionCluster, argNode, clusterPromoteCommand)
-	add("cluster tag", sectionCluster, argNodeTags, clusterTagCommand)
-	add("cluster leave", sectionCluster, argNone, clusterLeaveCommand)
-	add("cluster recover", sectionCluster, argNone, clusterRecoverCommand)
-	add("snapshot", "", argSubcommand, group("Back up and restore the history"))
-	add("snapshot save", sectionCluster, argPaths, snapshotSaveCommand)
-	add("snapshot restore", sectionCluster, argPaths, snapshotRestoreCommand)
-	add("validate", sectionFiles, argPaths, validateCommand)
-	add("config", "", argSubcommand, group("Inspect a configuration"))
-	add("config show", sectionFiles, argPaths, configShowCommand)
-	add("config schema", sectionFiles, argNone, configSchemaCommand)
-	add("next", sectionFiles, argPaths, nextCommand)
-	add("tls", "", argSubcommand, group("Create and inspect certificates"))
-	add("tls ca", "", argSubcommand, group("Manage the cluster's certificate authority"))
-	add("tls ca create", sectionFiles, argNone, tlsCACreateCommand)
-	add("tls cert", "", argSubcommand, group("Manage node certificates"))
-	add("tls cert create", sectionFiles, argNone, tlsCertCreateCommand)
-	add("tls inspect", sectionFiles, argPaths, tlsInspectCommand)
-	add("token", "", argSubcommand, group("Create tokens for the HTTP API"))
-	add("token create", sectionFiles, argNone, tokenCreateCommand)
-	add("size", sectionFiles, argNone, sizeCommand)
-	add("completion", sectionFiles, argShell, completionCommand)
-	add("version", sectionFiles, argNone, versionCommand)
+	add("agent", noAgent, argPaths, agentCommand)
+	add("status", readsAgent, argJobSet, statusCommand)
+	add("dashboard", changesAgent, argNone, dashboardCommand)
+	add("members", readsAgent, argNone, membersCommand)
+	add("leader", readsAgent, argNone, leaderCommand)
+	add("fleet", readsAgent, argNone, fleetCommand)
+	add("node", noAgent, argSubcommand, group("Take nodes out of service and back"))
+	add("node drain", changesAgent, argNode, nodeDrainCommand)
+	add("node undrain", changesAgent, argNode, nodeUndrainCommand)
+	add("why", readsAgent, argJob, whyCommand)
+	add("run", changesAgent, argJobSet, runCommand)
+	add("repair", changesAgent, argJobSet, repairCommand)
+	add("cancel", changesAgent, argJob, cancelCommand)
+	add("pause", changesAgent, argJobSet, pauseCommand)
+	add("resume", changesAgent, argJobSet, resumeCommand)
+	add("silence", changesAgent, argJobSet, silenceCommand)
+	add("unsilence", changesAgent, argJobSet, unsilenceCommand)
+	add("runs", readsAgent, argJobSet, runsCommand)
+	add("audit", readsAgent, argJobSet, auditCommand)
+	add("actions", readsAgent, argNone, actionsCommand)
+	add("events", readsAgent, argNone, eventsCommand)
+	add("monitor", readsAgent, argNone, monitorCommand)
+	add("reload", changesAgent, argNone, reloadCommand)
+	add("plan", readsAgent, argPaths, planCommand)
+	add("apply", changesAgent, argPaths, applyCommand)
+	add("report", noAgent, argSubcommand, group("Test notifications"))
+	add("report test", changesAgent, argJobs, reportTestCommand)
+	add("job", noAgent, argSubcommand, group("Inspect and try jobs"))
+	add("job list", readsAgent, argJobSet, jobListCommand)
+	add("job show", readsAgent, argJob, jobShowCommand)
+	add("job history", readsAgent, argJob, jobHistoryCommand)
+	add("job logs", readsAgent, argJob, jobLogsCommand)
+	add("job try", noAgent, argJobPaths, jobTryCommand)
+	add("chain", noAgent, argSubcommand, group("Inspect, start, retry and approve chains of jobs"))
+	add("chain list", readsAgent, argNone, chainListCommand)
+	add("chain show", readsAgent, argJob, chainShowCommand)
+	add("chain run", changesAgent, argJob, chainRunCommand)
+	add("chain retry", changesAgent, argJob, chainRetryCommand)
+	add("chain approve", changesAgent, argJob, chainApproveCommand)
+	add("cluster", noAgent, argSubcommand, group("Create a cluster, and add and remove nodes"))
+	add("cluster init", noAgent, argNone, clusterInitCommand)
+	add("cluster invite", changesAgent, argNode, clusterInviteCommand)
+	add("cluster join", noAgent, argToken, clusterJoinCommand)
+	add("cluster remove", changesAgent, argNode, clusterRemoveCommand)
+	add("cluster demote", changesAgent, argNode, clusterDemoteCommand)
+	add("cluster promote", changesAgent, argNode, clusterPromoteCommand)
+	add("cluster tag", changesAgent, argNodeTags, clusterTagCommand)
+	add("cluster leave", changesAgent, argNone, clusterLeaveCommand)
+	add("cluster recover", changesAgent, argNone, clusterRecoverCommand)
+	add("snapshot", noAgent, argSubcommand, group("Back up and restore the history"))
+	add("snapshot save", readsAgent, argPaths, snapshotSaveCommand)
+	add("snapshot restore", changesAgent, argPaths, snapshotRestoreCommand)
+	add("validate", noAgent, argPaths, validateCommand)
+	add("config", noAgent, argSubcommand, group("Inspect a configuration"))
+	add("config show", noAgent, argPaths, configShowCommand)
+	add("config schema", noAgent, argNone, configSchemaCommand)
+	add("next", noAgent, argPaths, nextCommand)
+	add("tls", noAgent, argSubcommand, group("Create and inspect certificates"))
+	add("tls ca", noAgent, argSubcommand, group("Manage the cluster's certificate authority"))
+	add("tls ca create", noAgent, argNone, tlsCACreateCommand)
+	add("tls cert", noAgent, argSubcommand, group("Manage node certificates"))
+	add("tls cert create", noAgent, argNone, tlsCertCreateCommand)
+	add("tls inspect", noAgent, argPaths, tlsInspectCommand)
+	add("token", noAgent, argSubcommand, group("Create tokens for the HTTP API"))
+	add("token create", noAgent, argNone, tokenCreateCommand)
+	add("size", noAgent, argNone, sizeCommand)
+	add("completion", noAgent, argShell, completionCommand)
+	add("version", noAgent, argNone, versionCommand)
 	return list
 }
 
@@ -160,26 +163,35 @@ var jobAliases = []string{"run", "cancel", "pause", "resume"}
 // helpFlags request help in any position.
 var helpFlags = []string{"-h", "-help", "--help"}
 
-// everyday has the commands that the overview lists first.
-var everyday = []string{
-	"agent", "status", "why", "job list", "job logs", "run", "cancel", "pause", "resume", "chain retry", "runs",
-	"validate", "reload", "plan", "apply",
+// topics lists the commands in the order of the overview, with their headings.
+var topics = []struct {
+	heading  string
+	commands []string
+}{
+	{"Everyday use", []string{
+		"agent", "status", "dashboard", "job list", "job logs", "why", "run", "cancel", "pause", "resume", "repair", "validate",
+	}},
+	{"Write and deploy jobs", []string{"job try", "next", "config show", "config schema", "reload", "plan", "apply"}},
+	{"Find out what happened", []string{"job show", "job history", "runs", "audit", "actions", "events", "monitor"}},
+	{"Manage alerts", []string{"silence", "unsilence", "report test"}},
+	{"Work with chains of jobs", []string{"chain list", "chain show", "chain run", "chain retry", "chain approve"}},
+	{"Operate a cluster", []string{"members", "leader", "fleet", "node drain", "node undrain"}},
+	{"Build and change a cluster", []string{
+		"size", "cluster init", "cluster invite", "cluster join", "cluster tag", "cluster promote", "cluster demote",
+		"cluster remove", "cluster leave", "cluster recover",
+	}},
+	{"Control access", []string{"token create", "tls ca create", "tls cert create", "tls inspect"}},
+	{"Maintain the installation", []string{"snapshot save", "snapshot restore", "completion", "version"}},
 }
 
-// overview lists the commands of everyday use, and then the others under their headings.
+// overview lists the commands by topic.
 func overview(all []*command) string {
 	text := "Usage: yacron2 COMMAND [options] [arguments]\n\nA cron agent, alone or as a cluster that runs each job once.\n"
-	line := func(c *command) string { return fmt.Sprintf("  %-16s  %s\n", c.name, c.synopsis) }
-	text += "\n" + sectionRun + ":\n"
-	for _, name := range everyday {
-		text += line(all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })])
-	}
-	for _, section := range []string{sectionCluster, sectionFiles} {
-		text += "\n" + section + ":\n"
-		for _, c := range all {
-			if c.section == section && !slices.Contains(everyday, c.name) {
-				text += line(c)
-			}
+	for _, topic := range topics {
+		text += "\n" + topic.heading + ":\n"
+		for _, name := range topic.commands {
+			c := all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })]
+			text += fmt.Sprintf("  %-16s  %s\n", name, c.synopsis)
 		}
 	}
 	return text + "\nyacron2 help COMMAND lists the options of a command."

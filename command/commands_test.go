@@ -21,6 +21,13 @@ func TestOverview(t *testing.T) {
 		golden(t, "help/overview.txt", r.out)
 	}
 	run(t, nil).expect(t, exitMisuse, nil, []string{"Usage: yacron2 COMMAND"})
+
+	overview := run(t, nil, "help").out
+	for _, c := range commands(Env{Getenv: os.Getenv}) {
+		if c.takes != argSubcommand {
+			assert.Equal(t, 1, strings.Count(overview, "\n  "+c.name+"  "), "lines for %s", c.name)
+		}
+	}
 }
 
 // TestHelp pins the help of every command, and checks the rules that apply to all.
@@ -181,7 +188,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range commands(Env{Getenv: os.Getenv}) {
-		if e.section != "" && !strings.Contains(string(page), "`"+e.name) {
+		if e.takes != argSubcommand && !strings.Contains(string(page), "`"+e.name) {
 			t.Errorf("%s is not on the page", e.name)
 		}
 	}

@@ -63,6 +63,8 @@ func (c *command) AutocompleteArgs() complete.Predictor {
 	switch c.takes {
 	case argJob, argJobs, argJobSet:
 		return complete.PredictFunc(c.predictJobs)
+	case argJobPaths:
+		return complete.PredictOr(complete.PredictFunc(c.predictJobs), complete.PredictFiles("*"))
 	case argPaths:
 		return complete.PredictFiles("*")
 	case argShell:

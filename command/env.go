@@ -24,9 +24,9 @@ type Env struct {
 	// ConfigDirs are the default folders: the first with configuration files is used, else
 	// the first that exists. The last is that of the Python daemon.
 	ConfigDirs []string
-	// StateDir contains the default data directories of agents; "" for none.
-	StateDir string
-	// Socket is tried if no address is given; "" for none.
+	// Account has the default data directory and the private socket of this account's agent.
+	Account agent.AccountPaths
+	// Socket is that of the package's agent; "" for none.
 	Socket string
 	// Terminal reports whether a writer is a terminal, which obeys control sequences.
 	Terminal func(io.Writer) bool
@@ -37,7 +37,7 @@ func ProcessEnv() Env {
 	return Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
 		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal[io.Writer],
-		StateDir: agent.AccountStateDir(),
+		Account: agent.OwnPaths(),
 	}
 }
 

@@ -91,7 +91,7 @@ func (c *command) explain(err error) *failure {
 	case unreachable != nil && errors.Is(unreachable.Err, fs.ErrPermission):
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
 	case unreachable != nil:
-		return failf("%v", unreachable).withHint("is it running? set -address or %s if the agent listens elsewhere; the agent serves an API only if web.listen is set", envAddress)
+		return failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
 	case errors.Is(err, errNotEnded):
 		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shellJoin("yacron2", "why", c.job))
 	case errors.Is(err, api.ErrNotAgent):
@@ -101,7 +101,7 @@ func (c *command) explain(err error) *failure {
 	case api.CodeOf(err) == api.CodeLocalOnly:
 		return failf("%s", response.Message()).withHint("on the agent's machine, try sudo, or set -address to a unix socket in web.listen")
 	case response.StatusCode == http.StatusUnauthorized && c.token == "":
-		return failf("the agent requires a token").withHint("set %s or -token; root does not need a token on a unix socket in web.listen", envToken)
+		return failf("the agent requires a token").withHint("set %s or -token; root does not need a token on the agent's unix socket", envToken)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && c.job != "":

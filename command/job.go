@@ -51,7 +51,7 @@ func (c *command) printDefinition(ctx context.Context) {
 
 // capturesText names the streams of a job that are stored.
 func capturesText(job *api.Job) string {
-	stdout := textIf(job.CaptureStdout, "standard output") + textIf(job.KeepStdout, "standard output (by history.keepStdout)")
+	stdout := textIf(job.CaptureStdout || job.KeepStdout, "standard output")
 	return cmp.Or(join(", ", stdout, textIf(job.CaptureStderr, "standard error")), "nothing")
 }
 

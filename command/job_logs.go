@@ -149,8 +149,8 @@ func (c *jobLogs) followRunning(ctx context.Context) (followed bool, err error) 
 // noteUncaptured says so if the standard output of the job is not captured.
 func (c *command) noteUncaptured(ctx context.Context) {
 	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout && !job.KeepStdout {
-		c.hintf("the standard output of %s is not captured: look for it in the output of the agent, such as journalctl -t yacron2, or set captureStdout: true to see it here", c.job)
-		c.hintf("set history: {keepStdout: true} to keep the standard output of all jobs that do not set captureStdout")
+		c.hintf("the standard output of %s is not stored, because captureStdout or history.keepStdout is false: "+
+			"look for it in the output of the agent, such as journalctl -t yacron2", c.job)
 	}
 }
 

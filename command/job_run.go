@@ -17,6 +17,7 @@ type jobRun struct {
 	at          *bound
 	from, to    *bound
 	again, wait bool
+	autoApprove bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
 	several     bool              // node is "all" or a tag, or the command is a roll
@@ -29,10 +30,14 @@ type jobRun struct {
 }
 
 func runCommand(c *command) action {
-	c.describe("Start a job now, or run what it missed", "[options] JOB", `
+	c.describe("Start a job now, or run what it missed", "[options] JOB|PATTERN ...", `
 Starts a job on its owner, which is the node that would run a firing now, and
 prints the run ID. If the job has no single owner, or on a lease backend, it
 starts on the connected node.
+
+If a pattern or -label selects several jobs, the command lists them and asks first.
+It starts the jobs in turn, and continues after a failure. If it waits for a job,
+the next job starts after that one has ended.
 
 With concurrencyPolicy: Forbid, nothing starts while the job is running on any
 node. With Replace, the same applies to -at and -from. -from waits for the end
@@ -58,6 +63,7 @@ breaks, it reconnects, and gives up after five minutes without an answer from th
 host. With -wait alone, Ctrl-C asks whether to cancel the job.
 
 -format=json prints one object, or a list with -from and with -node all or a tag.
+Unless a single job is named, it prints a list whose entries have the key "job".
 If the command has waited, the key "run" contains the result, and the job's
 output goes to standard error. With -batch, the list has every host, and the key
 "result" is succeeded, failed, running, away or not-tried.
@@ -68,8 +74,8 @@ Exit codes:
   2    invalid usage
   130  interrupted; the job continues
 
-With -wait and without -batch, a failed job's own exit code is returned, or 1 if
-it is 0 or missing.`)
+With -wait for a single job and without -batch, a failed job's own exit code is
+returned, or 1 if it is 0 or missing.`)
 	return (&jobRun{command: c}).action()
 }
 
@@ -84,12 +90,14 @@ func (c *jobRun) action() action {
 	c.flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
 	c.flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
 	c.flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
+	c.flags.BoolVar(&c.autoApprove, "auto-approve", false, "Do not ask before starting several jobs.")
+	c.addSelection()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		if c.format == formatJSON {
 			return c.executeAsJSON(ctx)
 		}
-		return c.execute(ctx)
+		return c.executeSelection(ctx)
 	}
 }
 
@@ -106,17 +114,9 @@ func (c *jobRun) checkFiringOptions() error {
 	return nil
 }
 
+// execute starts c.job.
 func (c *jobRun) execute(ctx context.Context) error {
-	if err := c.checkRollOptions(); err != nil {
-		return err
-	}
-	if err := c.checkFiringOptions(); err != nil {
-		return err
-	}
 	at, from := !c.at.IsZero(), !c.from.IsZero()
-	if c.wait && from {
-		return usagef("-from already waits for each run: omit -wait")
-	}
 	tagged, err := c.taggedNodes(ctx)
 	if err != nil {
 		return err

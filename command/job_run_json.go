@@ -12,12 +12,13 @@ import (
 
 // startResult is the JSON output of "run" for one node or firing.
 type startResult struct {
+	Job string `json:"job,omitempty"` // unless a single job is named
 	api.Start
 	Run    *api.Run `json:"run,omitempty"`    // if the command has waited for the end
 	Result string   `json:"result,omitempty"` // only with -batch
 }
 
-// executeAsJSON is execute with -format=json. It prints a list if the options can start several runs.
+// executeAsJSON is executeSelection with -format=json. It prints a list if the options can start several runs.
 func (c *jobRun) executeAsJSON(ctx context.Context) error {
 	stdout := c.Stdout
 	backfills := !c.from.IsZero()
@@ -26,12 +27,12 @@ func (c *jobRun) executeAsJSON(ctx context.Context) error {
 		c.Stdout = c.Stderr // for the job's output and the progress
 	}
 	c.results = []startResult{} // never null in JSON
-	err := c.execute(ctx)
+	err := c.executeSelection(ctx)
 	c.Stdout = stdout
 	switch {
 	case len(c.results) == 0 && err != nil:
 		return err
-	case c.several || backfills:
+	case c.several || backfills || !c.namesOneJob():
 		return cmp.Or(c.json(c.results, "  "), err)
 	}
 	return cmp.Or(c.json(c.results[0], "  "), err)

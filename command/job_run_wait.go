@@ -85,8 +85,13 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	if isPoll(run) {
 		c.hintf("the round keeps polling until %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
 	}
-	if run.ExitCode != nil && *run.ExitCode > 0 {
-		return *run.ExitCode
+	return codeOfFailedRun(run.ExitCode)
+}
+
+// codeOfFailedRun returns the exit code of a command whose run has failed. The run's own code may be nil.
+func codeOfFailedRun(own *int) int {
+	if own != nil && *own > 0 {
+		return *own
 	}
 	return exitFailed
 }

@@ -231,9 +231,9 @@ func TestJobRunAndCancel(t *testing.T) {
 		run(t, env, "job", verb, "off").expect(t, exitFailed, nil, []string{"error: request failed: job 'off' is disabled\n"})
 		run(t, env, "job", verb, "none").expect(t, exitFailed, nil, []string{`error: the agent has no job "none"` + "\n"})
 		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"a job name is required"})
-		run(t, env, "job", verb, "").expect(t, exitMisuse, nil, []string{"a job name is required"})
-		run(t, env, "job", verb, "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
+		run(t, env, "job", verb, "").expect(t, exitMisuse, nil, []string{"job name"})
 	}
+	run(t, env, "cancel", "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
 }
 
 func TestJobRunSaysWhatCameOfIt(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -37,17 +38,23 @@ type jobTry struct {
 }
 
 func jobTryCommand(c *command) action {
-	c.describe("Run a job from its files, without an agent", "[options] JOB", `
+	c.describe("Run a job from its files, without an agent", "[options] JOB [PATH ...]", `
 Runs a job once on this machine, as an agent would: with its user, directory,
 shell, secrets, time limit and failsWhen. The job gets the bare environment of a
-service, not that of this terminal. The files may be a directory for apply.
+service, not that of this terminal. Each PATH is a configuration file or a
+directory, which may be one for apply.
+
+A job without workingDirectory starts in the current directory, as it would under
+an agent that you start here with the same paths. With the default configuration
+directory it starts in /, as it would under the service.
 
 Prints the output, and then on standard error the result, the values that the job
 wrote for later steps, and the reports that an agent would send. Nothing is
 recorded, sent, retried or polled. The command really runs, regardless of
 enabled, nodes, after, uses and concurrencyPolicy.
 
-Exit codes: 0 the job succeeded, 1 it did not, 2 invalid usage, 130 interrupted.`)
+Exit codes: 0 the job succeeded, 2 invalid usage, 130 interrupted. If the job
+fails, its own exit code is returned, or 1 if that is 0 or missing.`)
 	t := &jobTry{command: c, source: c.sourceFlags()}
 	t.at = c.flags.bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
 	t.set = c.flags.parameters("Set a parameter, or a value that an earlier job would supply, as `NAME=VALUE`. Can be repeated.")
@@ -77,12 +84,15 @@ func (c *jobTry) execute(ctx context.Context) error {
 	if finished.Run.Outcome == history.Cancelled {
 		return exitCode(exitInterrupted)
 	}
-	return failedIf(finished.Run.Outcome != history.Success)
+	if finished.Run.Outcome != history.Success {
+		return exitCode(codeOfFailedRun(finished.Run.ExitCode))
+	}
+	return nil
 }
 
 // load reads the configuration, prints the warnings that may concern the job, and checks that the job can start.
 func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
-	if err := c.source.useDefault(c.command); err != nil {
+	if err := c.source.resolve(c.command); err != nil {
 		return nil, nil, err
 	}
 	cfg, diags := agent.LoadForJob(c.source.Options, c.job)
@@ -123,9 +133,17 @@ func (c *jobTry) trial(cfg *config.Config, job *jobspec.Job) scheduler.Trial {
 		t.Environ = os.Environ()
 	} else {
 		t.Environ = []string{servicePath}
-		t.Dir = "/"
+		t.Dir = textIf(c.readsServiceFiles(), "/")
 	}
 	return t
+}
+
+// readsServiceFiles reports whether the configuration includes a default directory, which belongs to the service.
+func (c *jobTry) readsServiceFiles() bool {
+	return slices.ContainsFunc(c.source.ConfigDirs, func(dir string) bool {
+		absolute, _ := filepath.Abs(dir) // The directory has been read.
+		return slices.Contains(c.ConfigDirs, absolute)
+	})
 }
 
 // firing returns the time that -at names, or the zero time without that option. A trial accepts any time, so a date

@@ -84,7 +84,7 @@ func TestMissingVariableKeepsARunFromStarting(t *testing.T) {
 		got := run(t, nil, "job", "try", "-config-dir", triedDir(t, `command: 'echo "[$TENANT]"', environment: {TENANT: {`+source+`}}`), "it")
 		assert.Equal(t, want, got.out, "output with %s", source)
 		if want == "" {
-			got.expect(t, exitFailed, nil, []string{"not started: variable TENANT: ABSENT is not set"})
+			got.expect(t, 126, nil, []string{"not started: variable TENANT: ABSENT is not set"})
 		}
 	}
 }

@@ -4,6 +4,7 @@ package command
 
 import (
 	"bufio"
+	"io"
 	"os"
 	"os/exec"
 	"os/user"
@@ -34,26 +35,26 @@ func TestJobTry(t *testing.T) {
 		code     int
 		out, err string
 	}{
-		"bare environment":          {keys: `command: 'echo "[$OF_THE_TERMINAL] $PWD $YACRON2_FIRING"'`, out: "[] / 2026-03-01T12:00:00Z\n", err: "success"},
+		"bare environment":          {keys: `command: 'echo "[$OF_THE_TERMINAL] $YACRON2_FIRING"'`, out: "[] 2026-03-01T12:00:00Z\n", err: "success"},
 		"inherited":                 {keys: "command: echo $OF_THE_TERMINAL", options: []string{"-inherit"}, out: "set\n"},
 		"directory":                 {keys: "command: pwd, workingDirectory: /usr", out: "/usr\n"},
 		"parameter":                 {keys: "command: echo $P, parameters: [{name: P}]", options: []string{"-set", "P=v"}, out: "v\n"},
 		"unknown parameter":         {keys: "command: echo ran", options: []string{"-set", "P=v"}, code: exitFailed, err: "no parameters"},
 		"secret":                    {keys: "command: echo $TOKEN, environment: [{key: TOKEN, value: long-enough}]", out: "***\n"},
 		"of other nodes":            {keys: "command: echo ran, nodes: [elsewhere], enabled: false", out: "ran\n"},
-		"exit code":                 {keys: "command: exit 3", code: exitFailed, err: "exited with code 3"},
+		"exit code":                 {keys: "command: exit 3", code: 3, err: "exited with code 3"},
 		"standard error":            {keys: "command: echo oops >&2, failsWhen: {producesStderr: true}", code: exitFailed, err: "wrote to standard error"},
 		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStdout: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
 		"time limit":                {keys: "command: exec sleep 600, executionTimeout: 0.01", code: exitFailed, err: "timed out"},
 		"retries":                   {keys: "command: echo ran; false, onFailure: {retry: {maximumRetries: 2}}", code: exitFailed, out: "ran\n", err: "up to 2 times"},
 		"not yet":                   {keys: "command: exit 1, poll: {every: 1m, for: 4h}", code: exitFailed, err: `every 1m for up to 4h: "not yet"`},
-		"failed poll":               {keys: "command: exit 2, poll: {every: 1m, for: 4h}", code: exitFailed, err: "code 2\nWould send"},
+		"failed poll":               {keys: "command: exit 2, poll: {every: 1m, for: 4h}", code: 2, err: "code 2\nWould send"},
 		"unused values":             {keys: "command: echo A=1 >$YACRON2_OUTPUT", err: "no step names this job"},
 		"missing account":           {keys: "command: echo ran, user: no-such-account, enabled: false", code: exitFailed, err: "cannot run here"},
 		"mail":                      {keys: "command: echo a, captureStdout: true, onSuccess: " + mail, out: "a\n", err: "onSuccess: mail"},
 		"mail without a body":       {keys: "command: exit 0, captureStdout: true, onSuccess: " + mail, err: "no report"},
 		"report without its secret": {keys: "command: exit 0, onSuccess: {report: {slack: {url: {fromFile: /does/not/exist}}}}", err: "slack, which would fail"},
-		"invalid usage":             {keys: "command: echo ran", options: []string{"more"}, code: exitMisuse, err: "unexpected argument"},
+		"missing path":              {keys: "command: echo ran", options: []string{"more.yaml"}, code: exitFailed, err: "more.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			args := append([]string{"job", "try", "-config-dir", triedDir(t, test.keys), "it"}, test.options...)
@@ -128,4 +129,18 @@ func TestInterruptedJobTryEndsTheJob(t *testing.T) {
 	err = cmd.Wait()
 	assert.Equal(t, exitInterrupted, cmd.ProcessState.ExitCode(), "exit code (%v); stderr: %s", err, &verdict)
 	assert.Contains(t, verdict.String(), "cancelled", "standard error")
+}
+
+func TestJobTryStartsWhereTheAgentWould(t *testing.T) {
+	dir := triedDir(t, "command: pwd")
+	t.Chdir("/usr")
+	run(t, nil, "job", "try", "it", dir).expect(t, exitOK, []string{"/usr\n"}, []string{"success"})
+
+	for _, args := range [][]string{{"job", "try", "it"}, {"job", "try", "it", dir}} {
+		var out strings.Builder
+		env := testEnv(nil, &out, io.Discard)
+		env.ConfigDirs = []string{dir}
+		assert.Equal(t, exitOK, Run(args, env), "exit code of %s", args)
+		assert.Equal(t, "/\n", out.String(), "directory of the service's job with %s", args)
+	}
 }

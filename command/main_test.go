@@ -22,6 +22,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/version"
 )
@@ -35,7 +36,7 @@ const asProgram = "YACRON2_TEST_AS_PROGRAM"
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		env := ProcessEnv()
-		env.StateDir = "" // Tests must not write to the state directory of the machine.
+		env.Account = agent.AccountPaths{} // Tests must not write to the state directory of the machine.
 		os.Exit(Run(os.Args[1:], env))
 	}
 	testutil.HideSendmail()

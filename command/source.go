@@ -13,9 +13,9 @@ import (
 type source struct{ agent.Options }
 
 func (c *command) sourceFlags() *source {
-	s := &source{agent.Options{StateDir: c.StateDir}}
+	s := &source{agent.Options{Account: c.Account}}
 	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
-		"If there is neither -config-dir nor -config-file: "+strings.Join(c.ConfigDirs, ", or else ")+".")
+		"If no file or directory is named: "+strings.Join(c.ConfigDirs, ", or else ")+".")
 	c.flags.list(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")
 	return s
 }
@@ -32,11 +32,6 @@ func (s *source) resolve(c *command) error {
 			s.ConfigFiles = append(s.ConfigFiles, path)
 		}
 	}
-	return s.useDefault(c)
-}
-
-// useDefault chooses a default directory, unless a file or directory is named.
-func (s *source) useDefault(c *command) error {
 	if s.given() {
 		return nil
 	}

@@ -111,6 +111,8 @@ type Web struct {
 	SocketMode *fs.FileMode // of unix sockets; nil leaves it to the umask
 	UI         bool         // the dashboard at /
 
+	PrivateSocket string // the path of the account's socket, if the key listen is absent
+
 	ExternalURL string // of the dashboard, for links in reports; without a final slash. "": none
 	QueryLinks  bool   // those links name their page in the query, not in the fragment
 	RemoteStart bool   // other nodes may start and cancel jobs here

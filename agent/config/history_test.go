@@ -19,11 +19,11 @@ func TestKeepStdout(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{"a.yaml": fmt.Sprintf(bundledJob, test.keys)}
-			without, _ := loadApplied(t, "", false, files)
-			with, diags := loadApplied(t, "history: {keepStdout: true}", false, files)
-			require.Empty(t, diags.Errors(), "errors with keepStdout")
+			without, _ := loadApplied(t, "history: {keepStdout: false}", false, files)
+			with, diags := loadApplied(t, "", false, files)
+			require.Empty(t, diags.Errors(), "errors")
 			if without.Jobs[0].KeepStdout {
-				t.Error("the output is kept without the setting")
+				t.Error("the output is kept although the setting is false")
 			}
 			if got := with.Jobs[0].KeepStdout; got != test.kept {
 				t.Errorf("KeepStdout is %t", got)

@@ -32,7 +32,7 @@ func TestMaximumDelayIsAtLeastTheInitialDelayByDefault(t *testing.T) {
 }
 
 func TestRuleForStandardOutputSeesKeptOutput(t *testing.T) {
-	cfg := mustLoad(t, testHost{}, yamlFile("history: {keepStdout: true}\n"+oneJob(plainJob+", failsWhen: {producesStdout: true}")))
+	cfg := mustLoad(t, testHost{}, yamlFile(oneJob(plainJob+", failsWhen: {producesStdout: true}")))
 	assert.True(t, cfg.Jobs[0].CaptureStdout, "CaptureStdout")
 	assert.False(t, cfg.Jobs[0].KeepStdout, "KeepStdout, which hides the output from the rule")
 }

@@ -32,7 +32,7 @@ var fileKeys = object("",
 		duration("maxAge").or("90d").from(60).rangeAs("at least 1m").limits("at least 1m").doc("how long records and output are kept"),
 		text("maxSize").limits("bytes, or with K, M, G or T; at least 1M").absent("the smaller of `1G` and a tenth of the file system").doc("disk space for records and output together"),
 		text("maxOutput").or("16M").limits("as `maxSize`; at least 1K").doc("maximum output stored per run; of longer output, the beginning and the end are kept"),
-		boolean("keepStdout").or("false").doc("[stores the standard output](history.md#output) of jobs that do not set `captureStdout`"),
+		boolean("keepStdout").or("true").doc("[stores the standard output](history.md#output) of jobs that do not set `captureStdout`"),
 	).always().doc("limits the records and output that are stored in `dataDir`; see [history](history.md#retention)"),
 	object("apply",
 		text("signers").need().doc("file with the SSH public keys that may sign jobs, one per line; relative to this file's directory"),
@@ -252,7 +252,7 @@ func chatKeys(name, about string) *field {
 
 // webKeys is the HTTP API.
 var webKeys = object("web",
-	listOf("listen", text("")).need().limits("`http://HOST:PORT`, `https://HOST:PORT`, `unix://PATH`").doc("listen addresses. The host 0.0.0.0 means all IPv4 addresses, `*` IPv4 and IPv6"),
+	listOf("listen", text("")).limits("`http://HOST:PORT`, `https://HOST:PORT`, `unix://PATH`").absent("the account's [private socket](commands.md#the-private-socket)").doc("listen addresses. The host 0.0.0.0 means all IPv4 addresses, `*` IPv4 and IPv6. An empty list turns the API off"),
 	listOf("hosts", text("")).limits("host names, `*.NAME`, `*`").doc("additional host names that an API [without tokens](security.md#without-tokens) accepts"),
 	freeMap("headers").hide().doc("headers added to successful responses"),
 	secret("authToken").absent("none").doc("a single bearer token with the scope `operate`. [Without tokens](security.md#without-tokens), the API answers only local clients"),
@@ -280,7 +280,7 @@ var webKeys = object("web",
 		text("cert").need().doc("PEM file of the certificate chain"),
 		text("key").need().doc("PEM file of the private key"),
 	).doc("required by https listeners; renewed files are reloaded automatically"),
-	text("socketMode").limits("octal, to 0777").absent("`0660`").doc("mode of unix sockets"),
+	text("socketMode").limits("octal, to 0777").absent("`0660`").doc("mode of the unix sockets in `listen`"),
 	boolean("ui").or("true").doc("serves the dashboard at `/`"),
 	text("externalUrl").to("ExternalURL").limits("http or https; at most 512 characters").absent("no links").doc("the dashboard's address, for [links in reports](receivers.md#links)"),
 	boolean("queryLinks").or("false").doc("uses a form of [links in reports](receivers.md#links) that still works after a redirect to a login page"),
@@ -290,7 +290,7 @@ var webKeys = object("web",
 		boolean("public").or("false").doc("`/metrics` needs no token"),
 		listOf("durationBuckets", duration("")).limits("finite, > 0, increasing").absent("`0.1 0.5 1 5 15 60 300 900 3600`").doc("bounds of the run time histogram, in seconds"),
 	)).blocks("metrics", "").absent("on").doc("the Prometheus endpoint `/metrics`; a boolean is shorthand for `metrics.enabled`"),
-).absent("no API").doc("the HTTP API; at most one in the configuration.")
+).absent("the defaults of its keys").doc("the HTTP API; at most one in the configuration.")
 
 // clusterKeys is the cluster section of every backend.
 var clusterKeys = object("cluster",

@@ -29,6 +29,8 @@ type Sources struct {
 	DataDir string
 	// DefaultDataDir is the data directory if the files lack the key dataDir.
 	DefaultDataDir string
+	// DefaultSocket is the path of the API's socket if the files lack the key web.listen; "" for none.
+	DefaultSocket string
 
 	// Applied returns the Bundle that is read last if there is an apply section. It and its result may be nil.
 	Applied func(dataDir string) (*Bundle, error)
@@ -246,7 +248,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
 	l.jobs.read(jobs)
-	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
+	cfg.Web = readWeb(l.decoder, all.get("web"), l.sources.DefaultSocket, l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	if cfg.Cluster != nil && cfg.Cluster.Kubernetes != nil {
 		l.leaseRoom()
 	}

@@ -19,12 +19,16 @@ func DefaultBuckets() []float64 {
 	return []float64{0.1, 0.5, 1, 5, 15, 60, 300, 900, 3600}
 }
 
-// readWeb returns the web section, or nil without one. root says that an open API gives access to root's jobs.
-func readWeb(d *decoder, n *node, root bool) *Web {
-	if !n.is(mapping) {
+// readWeb returns the web section, or nil if there is neither such a section nor a default socket. root says that an open
+// API gives access to root's jobs.
+func readWeb(d *decoder, n *node, defaultSocket string, root bool) *Web {
+	if !n.is(mapping) && defaultSocket == "" {
 		return nil
 	}
 	w := decoded[Web](d, n, webKeys, "web.")
+	if n.find("listen") == nil {
+		w.PrivateSocket = defaultSocket
+	}
 	files := d.tlsFiles(n.get("tls"), "web.tls", TLSServer)
 	w.CertFile, w.KeyFile = files.Cert, files.Key
 	w.Headers = d.headers("web.headers", n.get("headers"))

@@ -17,8 +17,11 @@ import (
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
-// defaultSocketMode gives the agent's user and group access to a unix socket.
-const defaultSocketMode = 0o660
+// The modes of unix sockets.
+const (
+	defaultSocketMode = 0o660 // for the agent's user and group
+	privateSocketMode = 0o600
+)
 
 // listen binds one address. mode is for unix sockets; 0 means the default.
 func listen(l config.Listener, mode os.FileMode, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) (net.Listener, error) {

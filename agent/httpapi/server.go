@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"sync"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // Limits of the HTTP server. There is no limit on how long an answer may take: a
@@ -51,6 +53,8 @@ type Server struct {
 	serving bool
 	retry   *time.Timer // runs while an address could not be bound
 	wg      sync.WaitGroup
+
+	lacksPrivateSocket bool // see bindMissing
 }
 
 // boundServer is one address.
@@ -74,6 +78,9 @@ func NewServer(log hclog.Logger, api http.Handler) *Server {
 func (s *Server) Apply(cfg Settings) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if cfg.isPrivate {
+		_ = safefile.MkdirAll(filepath.Dir(cfg.listen[0].Address), 0o700) // Binding the socket reports a failure.
+	}
 	if cfg.closed() {
 		cfg.owners = s.ownerTokens(cfg.listen)
 	}
@@ -100,15 +107,21 @@ func (s *Server) Apply(cfg Settings) error {
 }
 
 // bindMissing binds the addresses that are not bound yet, and tries again later if one fails:
-// often the process that uses it is just ending. mu is held.
+// often the process that uses it is just ending. The private socket is tried only once. Otherwise a second agent
+// would take it while the first one restarts, and get the commands for that agent. mu is held.
 func (s *Server) bindMissing(report func(msg string, args ...any)) error {
 	var errs []error
 	cfg := s.guard.Load()
 	for _, address := range cfg.listen {
-		if s.servers[address] != nil {
+		if s.servers[address] != nil || cfg.isPrivate && s.lacksPrivateSocket {
 			continue
 		}
 		l, err := listen(address, cfg.socketMode, s.certificate)
+		if err != nil && cfg.isPrivate {
+			s.lacksPrivateSocket = true
+			s.log.Warn("running without a socket, so commands cannot reach this agent: set web.listen", "error", err)
+			continue
+		}
 		if err != nil {
 			report("cannot serve the HTTP API on this address, trying again", "address", address, "error", err)
 			errs = append(errs, fmt.Errorf("web.listen: %w", err))

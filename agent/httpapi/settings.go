@@ -21,6 +21,7 @@ type Settings struct {
 	listen            []config.Listener
 	certFile, keyFile string // of https listeners
 	socketMode        os.FileMode
+	isPrivate         bool // listen has only config.Web.PrivateSocket
 	tokens            []token
 	anonymous         config.Scope // see config.Web
 	proxy             *proxy       // nil: none
@@ -63,6 +64,10 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 	if web.SocketMode != nil {
 		out.socketMode = *web.SocketMode
 	}
+	if web.PrivateSocket != "" {
+		out.listen = []config.Listener{{Scheme: "unix", Address: web.PrivateSocket}}
+		out.socketMode, out.isPrivate = privateSocketMode, true
+	}
 	return out, errors.Join(errs...)
 }
 
@@ -90,6 +95,9 @@ func (s *Settings) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 func CheckListen(web *config.Web) []error {
 	cfg, err := NewSettings(web, "")
 	problems := []error{err}
+	if cfg.isPrivate { // The agent also runs without that socket.
+		cfg.listen = nil
+	}
 	for _, address := range cfg.listen {
 		l, err := listen(address, cfg.socketMode, cfg.certificate)
 		if err == nil {

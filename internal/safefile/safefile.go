@@ -170,3 +170,9 @@ func IsPrivate(path string) bool {
 	info, err := os.Lstat(path)
 	return err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o077 == 0 && ownedBy(info, os.Geteuid())
 }
+
+// IsOwn reports whether a path exists and belongs to this account. It does not follow a link at the end of the path.
+func IsOwn(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && ownedBy(info, os.Geteuid())
+}

@@ -30,7 +30,7 @@ func TestOutdatedDefaultDataDirRepeatsNoFiring(t *testing.T) {
 					sleep(time.Until(end))
 				}
 				for _, n := range w.nodes {
-					n.stateDir = n.file("state")
+					n.defaultDir = n.file("state/default")
 					n.write("jobs.yaml", object{"jobs": []object{{"name": "j", "schedule": everyMinute, "command": "0", "onMissed": "run-all"}}})
 				}
 				sleep(20 * time.Second)

@@ -39,7 +39,7 @@ type node struct {
 	sick    atomic.Bool  // all runs fail on it
 	worker  bool         // it joins without a vote
 
-	stateDir string // contains its default data directory, if the setup is volatile; "": none
+	defaultDir string // its default data directory, if the setup is volatile; "": none
 
 	bytesRead atomic.Int64 // from the connections that it has opened
 
@@ -95,7 +95,7 @@ func (n *node) dataDir() string {
 }
 
 func (n *node) options() agent.Options {
-	return agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, StateDir: n.stateDir}
+	return agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Account: agent.AccountPaths{DataDir: n.defaultDir}}
 }
 
 func (n *node) write(name string, content any) {

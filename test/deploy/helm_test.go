@@ -132,7 +132,7 @@ func TestHelmUpgradeDoesNotBeginToStoreOutput(t *testing.T) {
 		}
 	}
 	configAfter("--set=config.history.keepStdout=false")
-	if config := configAfter(); strings.Contains(config, "keepStdout") {
-		t.Errorf("the upgrade of a release that stored no output has the key:\n%s", config)
+	if config := configAfter(); !strings.Contains(config, "keepStdout: false") {
+		t.Errorf("the upgrade of a release that stored no output stores it:\n%s", config)
 	}
 }

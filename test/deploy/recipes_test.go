@@ -29,7 +29,6 @@ func startRecipe(t *testing.T, heading string, replacements ...string) *testclus
 	c := testcluster.New(t, testcluster.Options{Names: []string{"solo"}, Durable: true})
 	n := c.Nodes[0]
 	n.WriteFile("recipe.yaml", strings.NewReplacer(replacements...).Replace(recipe))
-	n.WriteFile("history.yaml", "history: {keepStdout: true}")
 	c.Start()
 	testcluster.Eventually(t, "the agent is ready", func() error {
 		_, err := n.Get("/ready")

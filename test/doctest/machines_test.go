@@ -80,11 +80,7 @@ func newMachines(t *testing.T, binary string, others ...string) *machines {
 		m.addresses[m.nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
 		testutil.Must(t, os.Symlink(binary, m.path(m.nodes[i], "/usr/bin/yacron2")))
 	}
-	blocks := readBlocks(t, "install.md")
-	if binary != testcluster.Binary(t) { // a release that does not know this key
-		replaceText(blocks, "history: {keepStdout: true}\n", "")
-	}
-	for _, b := range blocks {
+	for _, b := range readBlocks(t, "install.md") {
 		if b.language == "yaml" {
 			m.configure(b)
 		}

@@ -55,10 +55,10 @@ func followInCheckout(t *testing.T, m *machines, blocks []block) {
 	env := append(os.Environ(),
 		"MAKEFLAGS=",              // The variables of an outer make would take precedence.
 		"PKGS=./internal/version", // One package is enough to check the target "test".
+		"XDG_STATE_HOME="+m.path(workstation, "state"), // for the default data directory and socket
 		fmt.Sprintf("DEMOFLAGS=-api-ports %d,%d,%d,%d -cluster-ports %d,%d,%d,%d",
 			ports[0], ports[1], ports[2], ports[3], ports[4], ports[5], ports[6], ports[7]))
 
-	var exports string // Each command runs in a new shell.
 	for _, b := range blocks {
 		if b.language == "yaml" {
 			m.configure(b)
@@ -66,13 +66,11 @@ func followInCheckout(t *testing.T, m *machines, blocks []block) {
 		}
 		for _, c := range commandsOf(b) {
 			command := func() *exec.Cmd {
-				cmd := exec.Command("sh", "-c", exports+"exec "+c.line)
+				cmd := exec.Command("sh", "-c", "exec "+c.line)
 				cmd.Dir, cmd.Env = dir, env
 				return cmd
 			}
 			switch {
-			case strings.HasPrefix(c.line, "export "):
-				exports += c.line + "\n"
 			case strings.Contains(c.line, "Ctrl-C"):
 				defer c.keepRunning(t, command())()
 			case readOnlyCommand.MatchString(c.line):

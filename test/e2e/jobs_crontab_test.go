@@ -28,7 +28,6 @@ func crontabCase(t *testing.T, name string) string {
 }
 
 // Crontab lines behave as in cron, including percent signs, backslashes, quotes and a missing final newline.
-// Their output is not captured.
 func TestLinesOfCrontabs(t *testing.T) {
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{})

@@ -8,7 +8,7 @@ func TestJournalPriorities(t *testing.T) {
 	t.Parallel()
 	m := installed(t)
 	m.write("/etc/yacron2.d/jobs.yaml", `
-defaults: {streamPrefix: ""}
+defaults: {streamPrefix: "", captureStdout: false}
 jobs:
   - {name: forger, schedule: "@yearly", command: "echo '<0>inherited'; echo '<0>captured' >&2; echo PRIORITY=0; exit 1"}
 `)
@@ -27,7 +27,7 @@ jobs:
 func TestJobOutputDoesNotSuppressTheLog(t *testing.T) {
 	t.Parallel()
 	m := installed(t)
-	m.write("/etc/yacron2.d/cron.yaml", inCronsPlace+`jobs: [{name: inherited, schedule: "@yearly", command: seq 5000}]`)
+	m.write("/etc/yacron2.d/cron.yaml", inCronsPlace+`jobs: [{name: inherited, schedule: "@yearly", command: seq 5000, captureStdout: false}]`)
 	m.write("/etc/cron.d/captured", "MAILTO=\"\"\n@yearly root seq 5000\n")
 	m.write("/etc/systemd/system/yacron2.service.d/rate.conf", "[Service]\nLogRateLimitIntervalSec=1h\nLogRateLimitBurst=100\n")
 	m.run("systemctl daemon-reload; systemctl start yacron2")

@@ -190,7 +190,7 @@ func TestSearchLog(t *testing.T) {
 // If no stream is captured, the log view says so and names the setting.
 func TestNothingCaptured(t *testing.T) {
 	t.Parallel()
-	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStderr: false"})
+	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStdout: false\ncaptureStderr: false"})
 	p := openAt(t, n, "/#job/quiet", browser.Options{})
 	p.SeeText(jobPage, "captureStdout", "captureStderr")
 }

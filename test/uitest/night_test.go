@@ -21,7 +21,7 @@ func TestBadNight(t *testing.T) {
 		{Name: longName, Schedule: never, Command: "echo 'copying part 7' >&2; exec sleep 600", More: "executionTimeout: 1"},
 		{Name: longName + "-2", Schedule: never, Command: "true"},
 		{Name: "extract", Schedule: never, Command: "true"},
-		{Name: "load", After: "extract", Command: fmt.Sprintf("[ -e %s ] || { echo 'table is locked' >&2; exit 1; }", fixed)},
+		{Name: "load", After: "extract", Command: fmt.Sprintf("[ -e %s ] || { echo 'table is locked' >&2; exit 1; }", fixed), More: "captureStdout: false"},
 		{Name: "publish", After: "load", Command: "true"},
 	}
 	for i := len(jobs); i < 60; i++ {

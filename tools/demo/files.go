@@ -72,7 +72,6 @@ func (d *demo) writeFiles() error {
 		settings := fmt.Sprintf(`dataDir: %q
 shutdownTimeout: 2s
 onProblem: {}
-history: {keepStdout: true}
 web:
   listen: [%q]
   tokens: [{name: demo, scope: admin, value: %s}]

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -40,7 +41,9 @@ func schedulers(agent, release, supercronic string) []*scheduler {
 	yacron2 := func(program string) func(dir, crontab string) ([]string, error) {
 		return func(dir, crontab string) ([]string, error) {
 			file := filepath.Join(dir, "jobs.crontab")
-			return []string{program, "agent", "-config-file", file, "-data-dir", filepath.Join(dir, "data")}, write(file, crontab)
+			settings := filepath.Join(dir, "agent.yaml") // The agents must not take the account's socket.
+			err := errors.Join(write(file, crontab), write(settings, "web: {listen: []}\n"))
+			return []string{program, "agent", "-config-file", file, "-config-file", settings, "-data-dir", filepath.Join(dir, "data")}, err
 		}
 	}
 	withOptions := func(options ...string) func(dir, crontab string) ([]string, error) {

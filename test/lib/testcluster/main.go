@@ -22,7 +22,7 @@ func Main(m *testing.M, parallel int) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	// An agent without dataDir must not write to the state directory of the machine.
+	// Agents and commands must not use the default data directory or the private socket of the real account.
 	state, err := os.MkdirTemp("", "yacron2-state-")
 	if err == nil {
 		defer os.RemoveAll(state)

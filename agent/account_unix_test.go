@@ -1,0 +1,73 @@
+//go:build unix
+
+package agent
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+)
+
+func TestOwnPathsFollowXDG(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", "/state")
+	assert.Equal(t, AccountPaths{DataDir: "/state/yacron2/default", Socket: "/state/yacron2/default.sock"}, OwnPaths())
+}
+
+// withSocket is withDefaultDir for an account that has a socket, whose directory does not exist yet.
+func withSocket(t *testing.T, text string) Options {
+	t.Helper()
+	o := withDefaultDir(t, text)
+	o.Account.Socket = filepath.Join(t.TempDir(), "a", "b", "s")
+	return o
+}
+
+func jobsAt(t *testing.T, socket string) []api.Job {
+	t.Helper()
+	client, err := api.NewClient(api.ClientConfig{Address: "unix://" + socket})
+	require.NoError(t, err)
+	defer client.Close()
+	jobs, err := client.Jobs(t.Context())
+	require.NoError(t, err)
+	return jobs
+}
+
+func TestPrivateSocket(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"", "web: {socketMode: '0666'}"} {
+		o := withSocket(t, text)
+		launch(t, o)
+		assert.Len(t, jobsAt(t, o.Account.Socket), 1, "jobs with %q", text)
+		info, err := os.Stat(o.Account.Socket)
+		require.NoError(t, err)
+		assert.Equal(t, fs.FileMode(0o600), info.Mode().Perm(), "mode with %q", text)
+	}
+}
+
+func TestListenReplacesTheSocket(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"web: {listen: []}", "web: {listen: ['http://127.0.0.1:0']}"} {
+		o := withSocket(t, text)
+		launch(t, o)
+		assert.NoFileExists(t, o.Account.Socket, "socket with %q", text)
+	}
+}
+
+func TestSocketIsNotTaken(t *testing.T) {
+	t.Parallel()
+	o := withSocket(t, "")
+	first := launch(t, o)
+	second := launch(t, withFile(t, o, `dataDir: ""`))
+	assert.Contains(t, o.Stderr.(*testutil.Buffer).String(), "running without a socket", "log")
+
+	require.NoError(t, first.Stop(t.Context()))
+	require.NoError(t, second.Reload(t.Context()))
+	launch(t, o)
+	assert.Len(t, jobsAt(t, o.Account.Socket), 1, "jobs after a restart of the first agent")
+}

@@ -1,0 +1,119 @@
+package agent
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// All configurations of an account have the same default data directory, so the directory lists the jobs that it was last
+// used for. The list is not in the history, because agents read it while a different agent holds the lock.
+
+// dirJobsFile is the name of that list in the directory.
+const dirJobsFile = "jobs.json"
+
+// dirJob identifies a job in dirJobsFile.
+type dirJob struct {
+	Name    string `json:"name"`
+	EntryID string `json:"entry,omitempty"` // see jobspec.Job.EntryID
+}
+
+// dirJobs are the jobs for which a directory was last used.
+type dirJobs []dirJob
+
+// readDirJobs returns nil if the directory has no readable list.
+func readDirJobs(dir string) (jobs dirJobs) {
+	data, err := readfile.Regular(filepath.Join(dir, dirJobsFile), config.MaxFileSize)
+	if err != nil || json.Unmarshal(data, &jobs) != nil {
+		return nil
+	}
+	return jobs
+}
+
+// storeDirJobs updates the list if this agent uses the default data directory.
+func (b *base) storeDirJobs(cfg *config.Config) {
+	if !b.isInDefaultDir || cfg.Incomplete {
+		return
+	}
+	jobs := dirJobs{} // An empty list differs from a missing one.
+	for _, j := range cfg.Jobs {
+		jobs = append(jobs, dirJob{j.Name, j.EntryID})
+	}
+	if stored := readDirJobs(b.dataInUse); stored != nil && slices.Equal(jobs, stored) {
+		return
+	}
+	if err := b.storeJSON(dirJobsFile, jobs); err != nil {
+		b.log.Warn("cannot store which jobs use the data directory", "error", err)
+	}
+}
+
+// storeJSON writes a value that has only text and numbers to a file in the data directory. A disk that hangs does not
+// block the caller.
+func (b *base) storeJSON(name string, value any) error {
+	data, _ := json.Marshal(value)
+	path := filepath.Join(b.dataInUse, name)
+	_, err := readfile.Within(path, func() (any, error) { return nil, pki.WriteFile(path, data, 0o600) })
+	return err
+}
+
+// overlap reports whether cfg has any of the jobs.
+func (jobs dirJobs) overlap(cfg *config.Config) bool {
+	configured := make(map[string]bool)
+	for _, j := range cfg.Jobs {
+		configured[cmp.Or(j.EntryID, j.Name)] = true // The name of a crontab entry is only its position.
+		configured[j.RenamedFrom] = true
+	}
+	return slices.ContainsFunc(jobs, func(j dirJob) bool { return configured[cmp.Or(j.EntryID, j.Name)] })
+}
+
+// checkDirJobs returns an error if cfg would drop the pauses or the pending work of a different configuration.
+func (b *base) checkDirJobs(cfg *config.Config, db *history.DB) error {
+	jobs := readDirJobs(b.dataInUse)
+	if len(jobs) == 0 || cfg.Incomplete || jobs.overlap(cfg) {
+		return nil
+	}
+	isPaused := func(j dirJob) bool {
+		pause, _ := db.Pause(j.Name)
+		return pause.Active(b.clock.Now())
+	}
+	hasPauses := slices.ContainsFunc(jobs, isPaused) || len(db.Pauses.InForce()) > 0 || len(db.Planned().Open()) > 0
+	if !hasPauses && !hasPendingWork(db) {
+		return nil
+	}
+	return fmt.Errorf("the default data directory holds pauses or pending work of other jobs, such as %q: "+
+		"give this configuration its own directory with dataDir or -data-dir; "+
+		"or, if it replaces those jobs, start it once with -data-dir %s", jobs[0].Name, b.dataInUse)
+}
+
+// hasPendingWork reports whether a history has a run in progress, or a chain with unfinished work.
+func hasPendingWork(db *history.DB) bool {
+	for key, value := range db.LocalKV.All() {
+		if core.LaneOf(key) != core.Local {
+			continue
+		}
+		if state, err := core.Decode(key, value); err == nil && isUnfinished(state) {
+			return true
+		}
+	}
+	return len(db.Started()) > 0
+}
+
+// isUnfinished reports whether a chain has a backlog, or work that waits, runs or may be retried. A stopping agent can leave
+// the round of a successful run open.
+func isUnfinished(state core.State) bool {
+	isPending := func(w core.Work) bool { return w.Phase != core.Settled && w.Result != core.Succeeded }
+	for _, round := range state.Rounds {
+		if slices.ContainsFunc(round.Work, isPending) {
+			return true
+		}
+	}
+	return len(state.Backlog.Firings) > 0
+}

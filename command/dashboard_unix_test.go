@@ -1,0 +1,91 @@
+//go:build unix
+
+package command
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// browse sends a request with some pairs of a header and its value, and returns the status and the body.
+func browse(t *testing.T, method, url string, headers ...string) (int, string) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), method, url, nil)
+	require.NoError(t, err)
+	r.Close = true
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	response, err := http.DefaultClient.Do(r)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return response.StatusCode, string(body)
+}
+
+func TestDashboard(t *testing.T) {
+	env := runningAgent(t, `jobs: [{name: a/b, command: "true", schedule: manual}]`)
+	p := start(t, "dashboard", "-address", env[envAddress], "-token", "operate")
+	p.await("/\n")
+	out, _ := p.out.read()
+	link := strings.TrimSpace(out)
+	require.Regexp(t, `^http://127\.0\.0\.1:\d+/\w{26}/$`, link, "link")
+	origin := link[:len(link)-28]
+
+	for name, test := range map[string]struct {
+		method, url string
+		headers     []string
+		status      int
+		body        string
+	}{
+		"page":                  {"GET", link, nil, http.StatusOK, "<title>yacron2"},
+		"without its slash":     {"GET", strings.TrimSuffix(link, "/"), nil, http.StatusOK, "<title>yacron2"},
+		"file":                  {"GET", link + "ui/icon.svg", nil, http.StatusOK, "<svg"},
+		"job":                   {"GET", link + "jobs/a%2Fb", nil, http.StatusOK, "a/b"},
+		"change":                {"POST", link + "reload", []string{"Origin", origin}, http.StatusOK, ""},
+		"change by other site":  {"POST", link + "reload", []string{"Origin", "http://other.example"}, http.StatusForbidden, ""},
+		"page without a secret": {"GET", origin + "/", nil, http.StatusForbidden, "open the link"},
+		"API without a secret":  {"GET", origin + "/jobs", nil, http.StatusForbidden, "open the link"},
+		"wrong secret":          {"GET", origin + "/" + strings.Repeat("A", 26) + "/jobs", nil, http.StatusForbidden, "open the link"},
+	} {
+		status, body := browse(t, test.method, test.url, test.headers...)
+		assert.Equal(t, test.status, status, "status of %s", name)
+		assert.Contains(t, body, test.body, "body of %s", name)
+	}
+
+	require.NoError(t, p.cmd.Process.Signal(syscall.SIGINT))
+	p.exits(exitOK)
+}
+
+func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, r.URL.RequestURI()+" "+r.Header.Get("Authorization")+r.Header.Get("Cookie"))
+	}))
+	defer agent.Close()
+	client, err := api.NewClient(api.ClientConfig{Address: agent.URL + "/prefix", Token: "own"})
+	require.NoError(t, err)
+	defer client.Close()
+	dashboard := httptest.NewServer(dashboardHandler(client))
+	defer dashboard.Close()
+
+	_, got := browse(t, "GET", dashboard.URL+"/jobs?brief=1", "Cookie", "a=b")
+	assert.Equal(t, "/prefix/jobs?brief=1 Bearer own", got, "request without a token")
+	_, got = browse(t, "GET", dashboard.URL+"/jobs", "Authorization", "Bearer entered")
+	assert.Equal(t, "/prefix/jobs Bearer entered", got, "request with a token")
+
+	agent.Close()
+	status, _ := browse(t, "GET", dashboard.URL+"/jobs")
+	assert.Equal(t, http.StatusBadGateway, status, "status without an agent")
+	run(t, nil, "dashboard", "-address", agent.URL).expect(t, exitFailed, nil, []string{"is it running?"})
+	run(t, nil, "dashboard", "-listen", "8080").expect(t, exitMisuse, nil, []string{"must be HOST:PORT"})
+}

@@ -1,0 +1,105 @@
+package command
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// executeSelection starts the jobs that the arguments and -label select.
+func (c *jobRun) executeSelection(ctx context.Context) error {
+	if err := c.checkOptions(); err != nil {
+		return err
+	}
+	if c.namesOneJob() {
+		c.job = c.selection.Patterns[0]
+		return c.execute(ctx)
+	}
+	names, err := c.selectedNames(ctx)
+	if err != nil {
+		return err
+	}
+	if len(names) > 1 && !c.namesEachJob() && !c.autoApprove {
+		for _, name := range names {
+			c.notef("  %s", name)
+		}
+		if !c.isApproved("Start these "+count(len(names), "job")+"?", "start them") {
+			return failf("nothing was started")
+		}
+	}
+	failed := false
+	for _, name := range names {
+		code := c.executeOne(ctx, name)
+		if code == exitInterrupted {
+			return exitCode(code)
+		}
+		failed = failed || code != exitOK
+	}
+	return failedIf(failed)
+}
+
+func (c *jobRun) checkOptions() error {
+	if len(c.selection.Patterns)+len(c.selection.Labels) == 0 {
+		return usagef("a job name is required")
+	}
+	if err := c.checkRollOptions(); err != nil {
+		return err
+	}
+	if err := c.checkFiringOptions(); err != nil {
+		return err
+	}
+	if c.wait && !c.from.IsZero() {
+		return usagef("-from already waits for each run: omit -wait")
+	}
+	return nil
+}
+
+// namesEachJob reports whether the selection has neither patterns nor labels.
+func (c *jobRun) namesEachJob() bool {
+	return len(c.selection.Labels) == 0 && !slices.ContainsFunc(c.selection.Patterns, jobset.IsPattern)
+}
+
+func (c *jobRun) namesOneJob() bool { return c.namesEachJob() && len(c.selection.Patterns) == 1 }
+
+// selectedNames returns the names of the selected jobs of all hosts. A misspelled name is an error, so that it starts nothing.
+func (c *jobRun) selectedNames(ctx context.Context) ([]string, error) {
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkSelection(ctx, jobs, nil); err != nil {
+		return nil, err
+	}
+	jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.selects(j) })
+	if len(jobs) == 0 {
+		return nil, failf("nothing was started, because no job is selected")
+	}
+	return lists.Distinct(jobNames(jobs)), nil
+}
+
+// executeOne starts one job of several, prints its error, and adds its results to those of c. It returns the exit code.
+func (c *jobRun) executeOne(ctx context.Context, name string) int {
+	own := *c.command
+	own.job = name
+	one := &jobRun{
+		command: &own, at: c.at, from: c.from, to: c.to, again: c.again, wait: c.wait,
+		set: maps.Clone(c.set), node: c.node, batch: c.batch, maxFailures: c.maxFailures,
+	}
+	if c.wait || c.batch > 0 {
+		c.notef("%s:", name) // The job's output does not name the job.
+	}
+	err := one.execute(ctx)
+	code := own.report(err)
+	if len(one.results) == 0 && err != nil {
+		one.recordStart(one.node, c.at.Time, api.Start{}, err)
+	}
+	for _, result := range one.results {
+		result.Job = name
+		c.results = append(c.results, result)
+	}
+	return code
+}
