@@ -40,9 +40,8 @@ COPY LICENSE /usr/share/doc/yacron2/
 ARG USER=root
 USER ${USER}
 
-# The health check uses the default API address. For another address or a token, set
-# YACRON2_HTTP_ADDR, and YACRON2_HTTP_TOKEN or YACRON2_HTTP_TOKEN_FILE. Without an API, run
-# the container with --no-healthcheck.
+# The health check finds the agent's private socket, or port 8080. For a different address or a
+# token, set YACRON2_HTTP_ADDR, and YACRON2_HTTP_TOKEN or YACRON2_HTTP_TOKEN_FILE.
 HEALTHCHECK --interval=30s --timeout=5s --start-period=10s CMD ["yacron2", "job", "list"]
 
 STOPSIGNAL SIGTERM

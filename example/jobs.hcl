@@ -1,7 +1,6 @@
 # Common job settings. The same in YAML: jobs.yaml
 defaults {
-  timezone       = "Europe/Berlin"
-  capture_stdout = true
+  timezone = "Europe/Berlin"
 }
 
 # A string is passed to the shell ...

@@ -1,7 +1,6 @@
 # Common job settings. The same in HCL: jobs.hcl
 defaults:
   timezone: Europe/Berlin
-  captureStdout: true
 
 jobs:
   # A string is passed to the shell ...

@@ -41,7 +41,10 @@ func manual(program, version string, date time.Time) ([]byte, error) {
 Default configuration directory, with YAML, HCL and crontab files.
 .TP
 .I /run/yacron2/api.sock
-API socket. Commands try it first if neither \-address nor YACRON2_HTTP_ADDR is set.
+API socket of the packages. Without \-address and YACRON2_HTTP_ADDR, commands try it after the account's private socket.
+.TP
+.I ~/.local/state/yacron2
+Default data directory and private socket of an ordinary account.
 .TP
 .I /var/lib/yacron2
 Data directory of the packages: votes, history and pauses.

@@ -14,7 +14,7 @@
 #     docker exec yacron2 yacron2 job logs -f greet
 #     docker stop yacron2    # waits for running jobs
 
-# The image's health check asks the API on port 8080.
+# A permanent port for the dashboard, which the image's health check also uses.
 web:
   listen: ["http://0.0.0.0:8080"]
   authToken: {fromEnvVar: YACRON2_HTTP_TOKEN}
@@ -24,9 +24,6 @@ dataDir: /var/lib/yacron2
 # A stopping agent waits this long for running jobs. The container's stop timeout is a minute
 # longer, so that the agent can cancel, record and report the remaining runs.
 shutdownTimeout: 60s
-
-defaults:
-  captureStdout: true
 
 jobs:
   - name: greet

@@ -24,16 +24,14 @@ metadata:
 {{- end }}
 
 {{/*
-The settings into which .Values.config is merged. Only a first installation turns keepStdout on: an upgrade must not
-begin to show output to tokens.
+The settings into which .Values.config is merged. An upgrade must not begin to show output to tokens, so it keeps
+the release's keepStdout. Only releases from before that key was on by default can lack it.
 */}}
 {{- define "yacron2.settings" -}}
 {{- $existing := lookup "v1" "ConfigMap" .Release.Namespace (include "yacron2.name" .) }}
 {{- $before := dig "data" "yacron2.yaml" "" $existing | fromYaml }}
-{{- if or (not $existing) (dig "history" "keepStdout" false $before) }}
 history:
-  keepStdout: true
-{{- end }}
+  keepStdout: {{ or (not $existing) (dig "history" "keepStdout" false $before) }}
 dataDir: "" # A pod with a volume overrides this with -data-dir.
 shutdownTimeout: {{ max (int .Values.terminationGracePeriodSeconds) 1 }}s
 web:
