@@ -141,6 +141,8 @@ type JobDefinition struct {
 	Line    int            `json:"line,omitempty"`
 	Version int64          `json:"version,omitempty"` // the applied version; absent for a job from the host's own files
 	Values  []DefinedValue `json:"values"`            // without built-in defaults and sums
+	// RunsWith is the shell that runs the command on this node, with its options. It is absent if the job does not use a shell.
+	RunsWith string `json:"runs_with,omitempty"`
 }
 
 // JobDefinition returns all configuration values of one job.

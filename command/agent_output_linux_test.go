@@ -19,7 +19,7 @@ func TestAgentSurvivesTheLossOfItsOutput(t *testing.T) {
 jobs:
   - name: writer
     schedule: "@reboot"
-    command: echo hello && { yes; echo $? >` + status + `; } | true
+    command: echo hello && { yes || echo $? >` + status + `; } | true
 `})
 	r, w, err := os.Pipe()
 	require.NoError(t, err)

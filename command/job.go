@@ -45,6 +45,9 @@ func (c *command) printDefinition(ctx context.Context) {
 			rows = append(rows, labelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
 		}
 	}
+	if d.RunsWith != "" {
+		c.printf("\nRuns with %s", plain(d.RunsWith))
+	}
 	c.printf("\nDefined in %s%s\n", plain(d.File), textIf(d.Line > 0, ":"+strconv.Itoa(d.Line)))
 	pairs(c.Stdout, rows)
 }

@@ -17,6 +17,7 @@ jobs:
 `)
 	run(t, env, "job", "show", "backup").expect(t, exitOK, []string{
 		"Command   if true; then\n            echo first\n          fi\n",
+		"\nRuns with /bin/sh -e\nDefined in ",
 		"jobs.yaml:4\n  environment.PASSWORD  ***\n  executionTimeout      1h30m\n",
 	}, nil)
 	run(t, env, "job", "show", "step").expect(t, exitOK, []string{"nice              5\n"}, nil)

@@ -17,32 +17,40 @@ func TestResultOfARun(t *testing.T) {
 	const succeeded, complained = "success, took", "wrote to standard error"
 	for keys, want := range map[string]string{
 		`command: "echo warning >&2"`:                                     succeeded,
-		`command: "echo 'a|b' >&2", shell: /bin/sh`:                       succeeded,
-		`command: "echo warning >&2 | cat"`:                               succeeded,
-		`command: "(exit 22) | gzip >/dev/null"`:                          "exited with code 22",
-		`command: "(exit 22) | cat", shell: ""`:                           "exited with code 22",
-		`command: "(exit 22) | cat", shell: /bin/sh`:                      succeeded,
-		`command: "seq 1000000 | head -n 1"`:                              succeeded,
-		`command: "seq 1000000 | head -n 1 && echo next"`:                 "exited with code 141",
+		`command: "echo a >&2 | cat"`:                                     succeeded,
+		`command: "echo a >&2 | cat", shell: /bin/sh`:                     succeeded,
+		`command: [sh, -ec, "echo a >&2 | cat"]`:                          succeeded,
 		`command: "echo ERROR", failsWhen: {producesStdout: on}`:          "wrote to standard output",
-		`command: "exit 141"`:                                             "exited with code 141",
 		`command: "yes | head -n 1 >&2", failsWhen: {producesStderr: on}`: complained,
 
 		`command: [/nowhere/at-all], failsWhen: {nonzeroReturn: off}`:                  "not started: ",
 		`command: "sleep 60", executionTimeout: 0.01, failsWhen: {nonzeroReturn: off}`: "timed out after",
 		`command: "exit 127", failsWhen: {nonzeroReturn: off}`:                         "success",
 
-		// The manual states this limit: the shell reports only the last part that has failed.
-		`command: "(exit 3) | { cat; yes; } | head -n 1"`: succeeded,
+		// The first unhandled failure ends the command.
+		`command: "(exit 22); exit 0"`:                            "exited with code 22",
+		`command: "(exit 22) | gzip >/dev/null; exit 0"`:          "exited with code 22",
+		`command: "(exit 22) | cat || exit 3"`:                    "exited with code 3",
+		`command: "(exit 22) | cat; exit 0", shell: ""`:           "exited with code 22",
+		`command: "(exit 22) | cat; exit 0", shell: bash`:         "exited with code 22",
+		`command: "if yes | grep -q y; then (exit 22) | cat; fi"`: "exited with code 22",
+		`command: "(exit 141) | cat"`:                             "exited with code 141",
+		`command: "echo a | grep b | cat"`:                        "exited with code 1",
 
-		`command: "echo a >&2 | cat", shell: /bin/sh`:                                   complained,
-		`command: "echo a >&2 | cat", shell: /bin/sh, failsWhen: {always: false}`:       complained,
-		`command: "echo a >&2 | cat", shell: /bin/sh, failsWhen: {producesStderr: off}`: succeeded,
-		`command: "set -eo pipefail; echo a >&2 | cat", shell: bash`:                    succeeded,
-		`command: "command set +o pipefail; echo a >&2 | cat"`:                          complained,
-		`command: "env sh -c 'echo a >&2 | cat'"`:                                       complained,
-		`command: [sh, -ec, "echo a >&2 | cat"]`:                                        complained,
-		`command: [bash, -o, pipefail, -c, "echo a >&2 | cat"]`:                         succeeded,
+		// A final grep or head decides alone.
+		`command: "yes | head -n 1 && exit 3; : | :"`: "exited with code 3",
+		`command: "(exit 22) | head; : | :"`:          succeeded,
+		`command: "echo a | grep b; exit 0"`:          "exited with code 1",
+
+		// The script or the job has made its own choice.
+		`command: "set +e; (exit 22) | cat; exit 3"`:                           "exited with code 3",
+		`command: "set +o pipefail; (exit 22) | cat"`:                          succeeded,
+		`command: "(exit 22) | cat; (set +o pipefail; yes | true)"`:            "exited with code 22",
+		`command: "set -euo pipefail; (exit 22) | head"`:                       "exited with code 22",
+		`command: "(exit 22) | head; exit ${PIPESTATUS[0]}", shell: bash`:      "exited with code 22",
+		`command: "(exit 22) | cat; false; exit 0", shell: /bin/sh`:            succeeded,
+		`command: "(exit 24); (exit 3) | cat", failsWhen: {exceptCodes: [24]}`: "exited with code 3",
+		`command: "false; echo late >&2", failsWhen: {nonzeroReturn: off}`:     complained,
 	} {
 		t.Run(keys, func(t *testing.T) {
 			assert.Contains(t, run(t, nil, "job", "try", "-config-dir", triedDir(t, keys), "it").err, want, "verdict")
@@ -50,19 +58,28 @@ func TestResultOfARun(t *testing.T) {
 	}
 }
 
-func TestCrontabEntriesDoNotGetPipefail(t *testing.T) {
+func TestCrontabEntriesRunAsWritten(t *testing.T) {
 	crontab := filepath.Join(t.TempDir(), "crontab")
-	require.NoError(t, os.WriteFile(crontab, []byte("@daily false | cat\n@daily echo warning >&2\n@daily echo error >&2 | cat\n"), 0o600))
+	const entry = "@daily false; echo warning >&2; false | cat\n"
+	require.NoError(t, os.WriteFile(crontab, []byte(entry+"SHELL=/bin/bash\n"+entry), 0o600))
 	dir := jobsDir(t, "include: ["+crontab+"]")
-	for name, code := range map[string]int{"crontab:1": exitOK, "crontab:2": exitOK, "crontab:3": exitFailed} {
-		assert.Equal(t, code, run(t, nil, "job", "try", "-config-dir", dir, name).code, "exit code for %s", name)
+	for _, name := range []string{"crontab:1", "crontab:3"} {
+		assert.Equal(t, exitOK, run(t, nil, "job", "try", "-config-dir", dir, name).code, "exit code for %s", name)
 	}
+}
+
+func TestTriedEnvironmentHasNoVariablesOfTheShell(t *testing.T) {
+	got := run(t, nil, "job", "try", "-env", "-config-dir", triedDir(t, `command: "a | b"`), "it")
+	assert.Contains(t, got.out, "YACRON2_JOB_NAME=it", "variables")
+	assert.NotContains(t, got.out, "UID=", "variables")
 }
 
 func TestConfigShowHasTheDefaultsThatDependOnOtherKeys(t *testing.T) {
 	for keys, want := range map[string]string{
-		`command: "a | b"`:                                                      `failsWhen.producesStderr +built in +false`,
-		`command: "a | b", shell: /bin/sh`:                                      `failsWhen.producesStderr +built in +true`,
+		`command: a`:                                                            `\(runs with\) +built in +/bin/sh -e\n`,
+		`command: "a | b", shell: bash`:                                         `\(runs with\) +built in +bash -e -o pipefail\n`,
+		`command: "a | b", shell: /bin/sh`:                                      `\(runs with\) +built in +/bin/sh\n`,
+		`command: a, failsWhen: {nonzeroReturn: false}`:                         `failsWhen.producesStderr +built in +true`,
 		`command: a, failsWhen: {producesStdout: true}`:                         `captureStdout +built in +true`,
 		`command: a, onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}`: `maximumDelay +built in +3600`,
 	} {

@@ -193,14 +193,12 @@ func TestStatusNotesAnExpiringReusableToken(t *testing.T) {
 func TestAdviceForACrontabAmongTheConfigurationFilesWorks(t *testing.T) {
 	t.Parallel()
 	crontab := filepath.Join(t.TempDir(), "crontab")
-	for command, suffix := range map[string]string{"sh -c 'echo done >&2' SUFFIX | cat SUFFIX": "2>&1", "test -d /absent && true SUFFIX": "|| [ $? = 1 ]"} {
-		before, after := strings.ReplaceAll(command, " SUFFIX", ""), strings.ReplaceAll(command, "SUFFIX", suffix)
-		testutil.Must(t, os.WriteFile(crontab, fmt.Appendf(nil, "@yearly %s\n@yearly %s\n", before, after), 0o600))
-		env := runningAgent(t, "include: ["+crontab+"]")
-		run(t, env, "job", "run", "-wait", "crontab:1")
-		run(t, env, "status").expect(t, exitFailed, []string{suffix}, nil)
-		if r := run(t, env, "job", "run", "-wait", "crontab:2"); r.code != exitOK {
-			t.Errorf("%s still fails with %s: %+v", command, suffix, r)
-		}
+	const command, suffix = "test -d /absent && true", "|| [ $? = 1 ]"
+	testutil.Must(t, os.WriteFile(crontab, fmt.Appendf(nil, "@yearly %s\n@yearly %[1]s %s\n", command, suffix), 0o600))
+	env := runningAgent(t, "include: ["+crontab+"]")
+	run(t, env, "job", "run", "-wait", "crontab:1")
+	run(t, env, "status").expect(t, exitFailed, []string{suffix}, nil)
+	if r := run(t, env, "job", "run", "-wait", "crontab:2"); r.code != exitOK {
+		t.Errorf("the entry still fails with %s: %+v", suffix, r)
 	}
 }

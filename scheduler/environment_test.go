@@ -103,7 +103,7 @@ func TestPWDNamesTheWorkingDirectory(t *testing.T) {
 
 func TestArgvAndCredential(t *testing.T) {
 	argv := func(j *jobspec.Job) []string {
-		argv, _ := j.Argv()
+		argv, _ := j.Argv(nil)
 		return argv
 	}
 	equal(t, "line", argv(&jobspec.Job{Command: jobspec.Command{Line: "a | b"}, Shell: "/bin/bash"}), []string{"/bin/bash", "-c", "a | b"})

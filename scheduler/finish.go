@@ -85,7 +85,7 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		}
 		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
 	}
-	rule, reason := failReason(active.job.FailureRules(result.Pipefail), active.job.WithoutKeptOutput(result))
+	rule, reason := failReason(active.job.FailureRules(), active.job.WithoutKeptOutput(result))
 	record := new(active.record)
 	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
 	record.OutputFile = ""

@@ -95,7 +95,7 @@ const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 // programsOf returns the programs that a job certainly needs. In a shell command, only a leading absolute path
 // counts, because any other word may be a function or a builtin.
 func programsOf(j *jobspec.Job) []string {
-	argv, _ := j.Argv()
+	argv, _ := j.Argv(nil)
 	programs := []string{argv[0]}
 	words := strings.Fields(j.Command.Line)
 	startsWithPath := len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax)

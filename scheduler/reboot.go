@@ -74,7 +74,7 @@ func bootSumOf(j *jobspec.Job) uint32 {
 	if !entry || j.ScheduleText != "@reboot" {
 		return 0
 	}
-	return crc32.ChecksumIEEE(fmt.Append(nil, file, j.Command))
+	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s{%s [] 0 false}", file, j.Command.Line)) // The journal stores the sum, so this text must not change.
 }
 
 // adopted matches the active runs that an earlier agent started to @reboot jobs, by crontab entry if possible

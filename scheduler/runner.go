@@ -96,7 +96,6 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		Stderr: host.stderr,
 		Logger: host.log,
 	}
-	spec.Argv, spec.Pipefail = job.Argv()
 	if active.output != nil {
 		spec.Recorder = active.output
 	}
@@ -111,6 +110,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)
+	spec.Argv, spec.Env = job.Argv(spec.Env)
 	spec.Refusal = cmp.Or(active.valueError, spec.Refusal)
 	return spec
 }

@@ -71,6 +71,9 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
 		}
 		walk("", keys, n, hiding(secretDefaults(cfg.Jobs[i]), x.value))
+		if shell := cfg.Jobs[i].ShellText(); shell != "" {
+			x.add("(runs with)", nil, shell, false)
+		}
 		all.Jobs = append(all.Jobs, JobValues{Name: cfg.Jobs[i].Name, Values: x.values})
 	}
 	return all
@@ -78,10 +81,9 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 
 // derivedDefaults returns the values of those keys of a job whose default depends on other keys.
 func derivedDefaults(j *jobspec.Job) map[string]string {
-	_, mode := j.Argv()
 	derived := map[string]string{
 		"captureStdout":            strconv.FormatBool(j.CaptureStdout),
-		"failsWhen.producesStderr": strconv.FormatBool(j.FailureRules(mode).ProducesStderr),
+		"failsWhen.producesStderr": strconv.FormatBool(j.FailureRules().ProducesStderr),
 	}
 	if j.Implied.MaximumDelay {
 		derived["onFailure.retry.maximumDelay"] = strconv.FormatFloat(j.Retry.MaximumDelay.Seconds(), 'f', -1, 64)
@@ -105,7 +107,7 @@ func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 	switch {
 	case x.skip[path]:
 	case n == nil && strings.HasPrefix(path, "crontabs.overrides["): // an override has no defaults
-	case n == nil && f.fallback != nil:
+	case n == nil && f.shownDefault() != nil:
 		x.add(path, nil, cmp.Or(x.derived[path], *f.fallback), false)
 	case n.is(scalar):
 		x.add(path, n, n.text, f.sensitive)

@@ -45,7 +45,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	}
 	b.readKeys()
 	b.refuseSharedCheck()
-	b.pipes()
+	b.shellOptions()
 	b.noteBackground()
 	b.replacedLists()
 	b.zone()

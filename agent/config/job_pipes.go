@@ -1,14 +1,17 @@
 package config
 
 import (
+	"fmt"
+	"maps"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -16,134 +19,108 @@ import (
 const maxParsedCommand = 32 << 10
 
 var (
-	// pipeCharacter matches a | that is not part of ||. It may still be quoted, or in a comment.
-	pipeCharacter = lazyregexp.New(`(?:^|[^|])\|(?:[^|]|$)`)
-	// enablesPipefail and disablesPipefail match the options of a shell or of set, as in "set -euo pipefail".
-	enablesPipefail  = lazyregexp.New(`\s-[a-zA-Z]*o\s+pipefail\b`)
-	disablesPipefail = lazyregexp.New(`\s\+[a-zA-Z]*o\s+pipefail\b`)
-	// shellName and scriptOption match the words that pass a script to a shell, as in "bash -ec SCRIPT".
-	shellName    = lazyregexp.New(`^(?:a|ba|da|k|z)?sh$`)
-	scriptOption = lazyregexp.New(`^-[a-z]*c[a-z]*$`)
+	// mayNeedPipefail matches a | that is not part of ||, or the name of the option. Either may be quoted, or in a comment.
+	mayNeedPipefail = lazyregexp.New(`[^|]\|[^|]|pipefail`)
+	// setsPipefail and setsErrExit match a simple command such as "set -euo pipefail".
+	setsPipefail = lazyregexp.New(`^(?:command )?set .*-[a-zA-Z]*o pipefail\b`)
+	setsErrExit  = lazyregexp.New(`^(?:command )?set (?:.* )?-[a-zA-Z]*(?:e|o errexit)`)
 )
 
-// pipes decides whether the command gets pipefail. A command keeps the behaviour of its shell if the file has chosen one,
-// is a crontab, or if pipefail could change which commands run.
-func (b *jobBuilder) pipes() {
-	c := &b.job.Command
-	if c.Argv != nil {
-		c.HasUncheckedPipe = passesUncheckedPipe(c.Argv)
+// earlyReaders are the programs that may exit before they have read all their input. egrep and fgrep are old names of grep.
+var earlyReaders = []string{"grep", "egrep", "fgrep", "head"}
+
+// shellOptions gives -e and pipefail to a command line for the default shell or bash. Other commands run as written.
+func (b *jobBuilder) shellOptions() {
+	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.str("shell")
+	isCrontab := b.own.src != nil && b.own.src.dialect == crontabDialect
+	if c.Line == "" || isCrontab || runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell) {
 		return
 	}
-	found := pipesOf(c.Line)
-	isCrontab := b.own.src != nil && b.own.src.dialect == crontabDialect
-	switch {
-	case found.mode == run.NoPipefail:
-	case disablesPipefail().MatchString(c.Line):
-		c.HasUncheckedPipe = true
-	case b.all.str("shell") == "" && !isCrontab && !found.selectsBranch:
-		c.Pipefail = found.mode
-	default:
-		c.HasUncheckedPipe = !enablesPipefail().MatchString(c.Line)
+	var err error
+	if c.Options, err = pipeOptions(c.Line); err != nil {
+		b.warn(b.all.get("command").pos, "command", "the command runs without pipefail, because it cannot be parsed: "+err.Error(),
+			"correct the command, or move it to a script file")
 	}
-	c.HasUncheckedPipe = c.HasUncheckedPipe || found.inOtherShell
+	c.Options.ErrExit = fails.NonzeroReturn && len(fails.ExceptCodes) == 0 // Otherwise, stopping early could count as a success.
 }
 
-// pipeUse describes the pipelines of a command line.
-type pipeUse struct {
-	mode         run.Pipefail // that suits the pipelines
-	inOtherShell bool         // the line passes a script with an unchecked pipe to a further shell
-
-	// selectsBranch says that the exit code of a pipeline selects a branch. With pipefail, a reader that exits early
-	// would make "if a | grep -q b" take the wrong branch, and the run would still succeed.
-	selectsBranch bool
-}
-
-// pipesOf finds the pipelines of a command line. If the line cannot be parsed, each | counts as a pipe.
-func pipesOf(line string) pipeUse {
-	found := pipeUse{mode: run.NoPipefail}
-	if !mayHavePipe(line) {
-		return found
+// pipeOptions returns the options that the pipelines of a command line need.
+func pipeOptions(line string) (o jobspec.ShellOptions, err error) {
+	if !mayNeedPipefail().MatchString(line) {
+		return o, nil
 	}
-	script := parseScript(line)
-	if script == nil {
-		return pipeUse{mode: run.PipefailInScript}
-	}
-	unquoted := func(w *syntax.Word) string { return strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'`) }
-	for n := range syntax.Preorder(script) {
-		if call, ok := n.(*syntax.CallExpr); ok {
-			found.inOtherShell = found.inOtherShell || passesUncheckedPipe(lists.Map(call.Args, unquoted))
-		} else if isPipe(n) {
-			found.mode = run.PipefailInScript
-		}
-		found.selectsBranch = found.selectsBranch || slices.ContainsFunc(conditionsOf(n), containsPipe)
-	}
-	if len(script.Stmts) == 1 && isPipe(script.Stmts[0].Cmd) {
-		found.mode = run.PipefailInPipeline
-	}
-	return found
-}
-
-// parseScript returns nil if a command line is invalid or too long.
-func parseScript(line string) *syntax.File {
 	if len(line) > maxParsedCommand {
-		return nil
+		return o, fmt.Errorf("it is longer than %d KiB", maxParsedCommand>>10)
 	}
 	script, err := syntax.NewParser().Parse(strings.NewReader(line), "")
 	if err != nil {
-		return nil
+		return o, err
 	}
-	return script
-}
-
-// conditionsOf returns the statements whose failure a node handles. The left side of && is not among them, because its
-// failure only ends the list.
-func conditionsOf(n syntax.Node) []*syntax.Stmt {
-	switch n := n.(type) {
-	case *syntax.IfClause:
-		return n.Cond
-	case *syntax.WhileClause:
-		return n.Cond
-	case *syntax.BinaryCmd:
-		if n.Op == syntax.OrStmt {
-			return []*syntax.Stmt{n.X}
-		}
-	case *syntax.Stmt:
-		if n.Negated {
-			return []*syntax.Stmt{n}
-		}
-	}
-	return nil
-}
-
-func containsPipe(s *syntax.Stmt) bool {
-	for n := range syntax.Preorder(s) {
-		if isPipe(n) {
-			return true
+	// The writers before an early reader run in a subshell whose exit code is ignored. The || also turns off -e there, which
+	// would otherwise end a loop of writers without anybody noticing. If the script asks for -e, a trap ignores the code instead.
+	before, after := " { ( ", " ) || :; } "
+	for n := range syntax.Preorder(script) {
+		switch n := n.(type) {
+		case *syntax.CallExpr:
+			words := strings.Join(wordsOf(line, n), " ")
+			if setsPipefail().MatchString(words) {
+				return jobspec.ShellOptions{NeedsPipefail: true}, nil
+			}
+			if setsErrExit().MatchString(words) {
+				before, after = " (trap 'exit 0' EXIT; ( ", " ) ) "
+			}
+			o.NeedsPipefail = o.NeedsPipefail || slices.Contains(wordsOf(line, n), "pipefail")
+		case *syntax.ParamExp:
+			if n.Param != nil && n.Param.Value == "PIPESTATUS" { // The script checks the parts itself, and needs their real codes.
+				return jobspec.ShellOptions{NeedsPipefail: true}, nil
+			}
 		}
 	}
-	return false
-}
-
-func mayHavePipe(text string) bool {
-	return strings.Contains(text, "|") && pipeCharacter().MatchString(text)
-}
-
-func isPipe(n syntax.Node) bool {
-	c, ok := n.(*syntax.BinaryCmd)
-	return ok && (c.Op == syntax.Pipe || c.Op == syntax.PipeAll)
-}
-
-// passesUncheckedPipe reports whether the words of a command start a shell without pipefail for a script that seems to
-// have a pipe, as in: flock /run/lock/x sh -c 'a | b'.
-func passesUncheckedPipe(words []string) bool {
-	if !slices.ContainsFunc(words, mayHavePipe) {
-		return false
+	insertions := make(map[uint]string) // by offset
+	for lastPipe, start := range pipelinesOf(script) {
+		if call, ok := lastPipe.Y.Cmd.(*syntax.CallExpr); ok && len(call.Args) > 0 && slices.Contains(earlyReaders, path.Base(wordsOf(line, call)[0])) {
+			insertions[start], insertions[lastPipe.OpPos.Offset()] = before, after
+		} else {
+			o.Pipefail, o.NeedsPipefail = true, true
+		}
 	}
-	shell := slices.IndexFunc(words, func(word string) bool { return shellName().MatchString(path.Base(word)) })
-	if shell < 0 {
-		return false
+	for _, offset := range slices.Backward(slices.Sorted(maps.Keys(insertions))) {
+		line = line[:offset] + insertions[offset] + line[offset:]
+		o.Line = line
 	}
-	args := words[shell:]
-	script := slices.IndexFunc(args, scriptOption().MatchString) + 1
-	return script > 0 && slices.ContainsFunc(args[script:], mayHavePipe) && !enablesPipefail().MatchString(strings.Join(args, " "))
+	return o, nil
+}
+
+// pipelinesOf maps the last | of each pipeline to the offset at which its first part begins.
+func pipelinesOf(script *syntax.File) map[*syntax.BinaryCmd]uint {
+	starts := make(map[*syntax.BinaryCmd]uint)
+	seen := make(map[*syntax.Stmt]bool)
+	for n := range syntax.Preorder(script) {
+		s, ok := n.(*syntax.Stmt)
+		if !ok {
+			continue
+		}
+		start := s.Pos().Offset()
+		if s.Negated {
+			start += uint(len("!"))
+		}
+		if timed, ok := s.Cmd.(*syntax.TimeClause); ok && timed.Stmt != nil { // For dash, time is a word of the first part.
+			s = timed.Stmt
+		}
+		if pipe, ok := s.Cmd.(*syntax.BinaryCmd); ok && (pipe.Op == syntax.Pipe || pipe.Op == syntax.PipeAll) {
+			if !seen[s] {
+				starts[pipe] = start
+			}
+			seen[s], seen[pipe.X] = true, true // The parser nests a | b | c as (a | b) | c.
+		}
+	}
+	return starts
+}
+
+// wordsOf returns the program and the arguments of a simple command, without the quotes around them.
+func wordsOf(line string, call *syntax.CallExpr) (words []string) {
+	for _, w := range call.Args {
+		words = append(words, strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'\`))
+	}
+	return words
 }

@@ -71,7 +71,7 @@ func (w schemaWriter) key(k *field) jsonObject {
 		if k.page.About != "" {
 			s["description"] = summary(k)
 		}
-		if k.fallback != nil {
+		if k.shownDefault() != nil {
 			s["default"] = typed(k, *k.fallback)
 		}
 		if name == "" {

@@ -31,7 +31,7 @@ func describeKeys(f *field) []Key {
 	var keys []Key
 	for _, k := range f.keys {
 		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, FreeNames: k.kind == freeMapKind, Type: typeName(k),
-			Default: k.fallback, Required: k.required, Keys: describeKeys(k), Doc: k.page}
+			Default: k.shownDefault(), Required: k.required, Keys: describeKeys(k), Doc: k.page}
 		if d.Limits == "" && k.bounds.high != 0 {
 			d.Limits = strings.Replace(k.bounds.numbers("> ", "≥ "), "-", "−", 1)
 		}

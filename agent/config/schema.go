@@ -184,6 +184,14 @@ func (f *field) limits(text string) *field { f.page.Limits = text; return f }
 func (f *field) absent(text string) *field { f.page.Absent = text; return f }
 func (f *field) inID(text string) *field   { f.page.ID = text; return f }
 
+// shownDefault returns the fallback, or nil if the reference describes the absent key in words instead.
+func (f *field) shownDefault() *string {
+	if f.page.Absent != "" {
+		return nil
+	}
+	return f.fallback
+}
+
 // informational marks a key of a job that is only shown to people. Nodes need not agree on such a key.
 func (f *field) informational() *field {
 	f.info = true

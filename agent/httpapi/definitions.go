@@ -73,7 +73,7 @@ func (h *jobRoutes) definition(w response, r *http.Request) error {
 		if !ok {
 			return nil, errNotFound
 		}
-		out := api.JobDefinition{Name: d.Job.Name, File: d.Origin.File, Line: d.Origin.Line, Version: d.Job.Version}
+		out := api.JobDefinition{Name: d.Job.Name, File: d.Origin.File, Line: d.Origin.Line, Version: d.Job.Version, RunsWith: d.Job.ShellText()}
 		out.Values = each(d.Settings, func(s config.Setting) api.DefinedValue {
 			if limited && strings.Contains(s.Key, ".report.") {
 				return api.DefinedValue{Key: s.Key, Text: run.MaskText, Secret: true}

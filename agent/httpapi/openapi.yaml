@@ -632,6 +632,7 @@ paths:
                   file: {type: string, description: "Where the job is written. For a crontab entry, the path from the `crontabs` section."}
                   line: {type: integer}
                   version: {type: integer, description: The applied version; absent for a job of the host.}
+                  runs_with: {type: string, description: "The shell that runs the command on this node, with its options. Absent if the job does not use a shell."}
                   values:
                     type: array
                     items:

@@ -118,15 +118,8 @@ func (r *Run) Explain() (cause string, notes []string) {
 	case FailsOnStdout:
 		exit += ", but wrote to standard output; set failsWhen.producesStdout: false to allow that"
 	case FailsOnStderr:
-		exit += ", but wrote to standard error; " + r.howToAllowStderr() + " to allow that"
+		exit += ", but wrote to standard error; set failsWhen.producesStderr: false to allow that"
 	default:
 	}
 	return exit, r.Notes
-}
-
-func (r *Run) howToAllowStderr() string {
-	if r.EntryID != "" { // a crontab has no failsWhen
-		return "append 2>&1 to each part of the command"
-	}
-	return "set failsWhen.producesStderr: false"
 }

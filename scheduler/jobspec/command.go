@@ -1,7 +1,9 @@
 package jobspec
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -13,34 +15,47 @@ type Command struct {
 	Line string   // Line is passed to the shell with -c.
 	Argv []string // Argv is nil unless the command was given as a list.
 
-	// Pipefail is the mode in which Line runs if the machine has a shell with the pipefail option.
-	Pipefail run.Pipefail `json:",omitempty"`
-	// HasUncheckedPipe is set if the command contains a pipe, and neither the agent nor the command
-	// itself turns on pipefail.
-	HasUncheckedPipe bool `json:",omitempty"`
+	Options ShellOptions `json:"-"`
 }
 
-// Argv returns what the job executes on this machine, and the mode that is in effect.
-func (j *Job) Argv() ([]string, run.Pipefail) {
+// ShellOptions says how the shell runs a Command.Line. With the zero value, the line runs as written.
+type ShellOptions struct {
+	ErrExit       bool   // The shell is started with -e.
+	Pipefail      bool   // The shell is started with pipefail.
+	NeedsPipefail bool   // The shell must have that option, which the line may also set itself.
+	Line          string // If set, Line replaces Command.Line. It ignores the failures of writers before grep and head.
+}
+
+// Argv returns the arguments and the environment that run the job on this machine, with the variables in env.
+func (j *Job) Argv(env []string) (argv, fullEnv []string) {
 	c := &j.Command
 	if c.Argv != nil {
-		return c.Argv, run.NoPipefail
+		return c.Argv, env
 	}
-	if c.Pipefail != run.NoPipefail {
-		if argv := run.PipefailArgv(c.Line); argv != nil {
-			return argv, c.Pipefail
-		}
-	}
-	return run.ShellArgv(j.Shell, c.Line), run.NoPipefail
+	return j.shell().Command(cmp.Or(c.Options.Line, c.Line), env)
 }
 
-// FailureRules returns the rules for a run that was started in the given mode. Without pipefail,
-// output on standard error is the only sign that an early part of a pipeline has failed, so
-// ProducesStderr is then on by default. It is also on by default for a job that ignores its exit code.
-func (j *Job) FailureRules(mode run.Pipefail) FailsWhen {
+// ShellText returns the shell and the options that the job gets on this machine, or "" if the job does not use a shell.
+func (j *Job) ShellText() string {
+	if j.Command.Line == "" {
+		return ""
+	}
+	return strings.Join(j.shell().Words(), " ")
+}
+
+func (j *Job) shell() run.Shell {
+	o := j.Command.Options
+	shell := run.Shell{Program: j.Shell, ErrExit: o.ErrExit, Pipefail: o.Pipefail}
+	if o.NeedsPipefail {
+		return shell.SupportingPipefail()
+	}
+	return shell
+}
+
+// FailureRules returns the rules that judge a run. ProducesStderr is on by default for a job that ignores its exit code.
+func (j *Job) FailureRules() FailsWhen {
 	rules := j.FailsWhen
-	lacksPipefail := j.Command.HasUncheckedPipe || j.Command.Pipefail != run.NoPipefail && mode == run.NoPipefail
-	if (lacksPipefail || !rules.NonzeroReturn) && !j.StatesStderrRule {
+	if !rules.NonzeroReturn && !j.StatesStderrRule {
 		rules.ProducesStderr = true
 	}
 	return rules
@@ -48,7 +63,7 @@ func (j *Job) FailureRules(mode run.Pipefail) FailsWhen {
 
 // Masked returns the command as users and receivers see it, without the logins in its URLs.
 func (c Command) Masked() Command {
-	c.Line, c.Argv = sensitive.WithoutLogin(c.Line), slices.Clone(c.Argv)
+	c = Command{Line: sensitive.WithoutLogin(c.Line), Argv: slices.Clone(c.Argv)}
 	for i, argument := range c.Argv {
 		c.Argv[i] = sensitive.WithoutLogin(argument)
 	}

@@ -47,12 +47,11 @@ type settings struct {
 	StreamPrefix     string        `json:"stream_prefix,omitempty"`
 	Limits           cgroup.Limits `json:"limits,omitzero"`
 	Nice             int           `json:"nice,omitempty"`
-	Pipefail         Pipefail      `json:"pipefail,omitempty"`
 	MaskUncaptured   bool          `json:"mask_uncaptured,omitempty"`
 }
 
 func (s *Spec) settings() settings {
-	return settings{s.ExecutionTimeout, s.KillTimeout, s.SaveLimit, s.SaveBytes, s.MaxLineLength, s.StreamPrefix, s.Limits, s.Nice, s.Pipefail, s.MaskUncaptured}
+	return settings{s.ExecutionTimeout, s.KillTimeout, s.SaveLimit, s.SaveBytes, s.MaxLineLength, s.StreamPrefix, s.Limits, s.Nice, s.MaskUncaptured}
 }
 
 // trackedSession identifies a Unix session that belongs to a run. Its times count from the boot.

@@ -165,7 +165,6 @@ func (h *Handover) Release() {
 func Resume(spec Spec, h *Handover) *Process {
 	id, was := h.Identity, h.Settings
 	spec.ExecutionTimeout, spec.KillTimeout, spec.Limits, spec.Nice = was.ExecutionTimeout, was.KillTimeout, was.Limits, was.Nice
-	spec.Pipefail = was.Pipefail
 	spec.SaveLimit, spec.SaveBytes, spec.MaxLineLength, spec.StreamPrefix = was.SaveLimit, was.SaveBytes, was.MaxLineLength, was.StreamPrefix
 	spec.MaskUncaptured = was.MaskUncaptured
 	p := newProcess(&spec)

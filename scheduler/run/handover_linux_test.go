@@ -61,25 +61,6 @@ func TestResumeAfterTheEnd(t *testing.T) {
 	}
 }
 
-// The exit code of a run means what it meant at the start, even if the next agent would start the job differently.
-func TestResumeKeepsThePipefailMode(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		before, after Pipefail
-		code          int
-	}{{NoPipefail, PipefailInPipeline, exitBrokenPipe}, {PipefailInPipeline, NoPipefail, 0}} {
-		spec := shell(`until [ -e go ]; do sleep 0.01; done; exit 141`)
-		spec.Dir, spec.Pipefail = t.TempDir(), c.before
-		h := detach(t, Start(spec))
-		spec.Pipefail = c.after
-		next := Resume(spec, h)
-		touch(t, spec.Dir, "go")
-		if r := finish(t, next); r.Pipefail != c.before || r.ExitCode != c.code {
-			t.Errorf("started in mode %d: mode %d and exit code %d, want code %d", c.before, r.Pipefail, r.ExitCode, c.code)
-		}
-	}
-}
-
 func TestResumeMasksASplitSecret(t *testing.T) {
 	t.Parallel()
 	spec := shell(`printf 'ready\nhunter2'; until [ -e go ]; do sleep 0.01; done; echo hunter2`)

@@ -224,8 +224,7 @@ func (p *Process) finish(e exit, notes []string) {
 	p.returnBorrowed()
 	r.OutOfMemory, r.BelowMemoryLimit = p.cgroup.Close()
 
-	r.Pipefail = p.settings.Pipefail
-	r.FinishedAt, r.ExitCode = e.at, r.Pipefail.exitCode(e.code)
+	r.FinishedAt, r.ExitCode = e.at, e.code
 	if r.TimedOut {
 		r.ExitCode = ExitTimeout
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 )
 
+const systemShell = "/bin/sh"
+
 // ShellArgv returns the arguments that run a command line in a shell. If shell is empty, the system's shell is used.
 func ShellArgv(shell, line string) []string {
 	if runtime.GOOS != "windows" {

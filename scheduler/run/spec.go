@@ -20,8 +20,6 @@ type Spec struct {
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
-	Pipefail Pipefail // the mode in which Argv runs its shell
-
 	DirOptional bool // if Dir is no directory, the command starts in /
 	ResolvePWD  bool // see Environment
 
@@ -145,8 +143,7 @@ type Result struct {
 	StartedAt  time.Time
 	FinishedAt time.Time // when the process ended, not when its pipes were drained
 	ExitCode   int
-	Pipefail   Pipefail // as in the Spec that the run was started with, possibly by an earlier agent
-	StartError string   // why nothing was started, without any of the environment
+	StartError string // why nothing was started, without any of the environment
 	TimedOut   bool
 	Cancelled  bool // Cancel was called before the end
 	Stdout     Stream

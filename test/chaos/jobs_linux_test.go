@@ -162,9 +162,9 @@ const (
 	crashFile   = "crash-" // followed by a node's name: the next job there kills the process with the ID in it
 )
 
-// command returns the job's script. A short echo is a single write, so lines of the journal do not interleave.
+// command returns the job's script, which records its end even after a failure. A short echo is a single write, so lines of the journal do not interleave.
 func (j job) command() string {
-	script := j.prologue + `cd "$` + dirVariable + `"
+	script := "set +e\n" + j.prologue + `cd "$` + dirVariable + `"
 f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
 echo "start $YACRON2_RUN_ID $(date +%s%N) ` + j.Name + ` $f $a $` + nodeVariable + `" >>` + journalFile + `
 { read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null

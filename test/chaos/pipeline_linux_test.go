@@ -55,7 +55,7 @@ func pipelineJob(name, check string, sources ...string) object {
 		parameters = append(parameters, object{"name": "OF_" + source, "from": source, "default": "nothing"})
 		lines = append(lines, fmt.Sprintf("got $YACRON2_RUN_ID %[1]s $OF_%[1]s", source))
 	}
-	j := object{"name": name, "command": `cd "$` + dirVariable + `"
+	j := object{"name": name, "command": `set +e; cd "$` + dirVariable + `"
 echo "` + strings.Join(lines, "\n") + `" >>` + pipelineJournal + `
 s=${YACRON2_FIRING##*:}; s=$((1${s%Z} - 100))
 echo "OF_` + name + `=$YACRON2_RUN_ID" >>"$YACRON2_OUTPUT"

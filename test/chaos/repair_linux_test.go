@@ -33,7 +33,7 @@ func (s setup) repairedJobs() []object {
 	if !s.hasRepairs() {
 		return nil
 	}
-	command := fmt.Sprintf(`cd "$%s"
+	command := fmt.Sprintf(`set +e; cd "$%s"
 log() { echo "$1 $YACRON2_RUN_ID $(date +%%s%%N) $2" >>%s; }
 log start "$YACRON2_JOB_NAME $YACRON2_FIRING $YACRON2_ATTEMPT $%s"
 sleep 0.2; [ ! -e %s ]; code=$?

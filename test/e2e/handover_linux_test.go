@@ -35,7 +35,7 @@ func newStage(t testing.TB) stage { return stage{t, t.TempDir()} }
 // script returns a command that runs in the directory. Its function await waits for a file, and gives up
 // when the test is over.
 func (s stage) script(text string) string {
-	return "cd " + s.dir + `; await() { until [ -e $1 ]; do [ -d ` + s.dir + ` ] || exit 99; sleep 0.05; done; }; ` + text
+	return "cd " + s.dir + `; await() { until [ -e $1 ]; do [ -d ` + s.dir + ` ] || exit 99; sleep 0.05 || :; done; }; ` + text
 }
 
 // touch creates a file in one step, because a job may remove the file at once.
@@ -131,7 +131,7 @@ func TestUpgradeInPlaceKeepsRuns(t *testing.T) {
 					`i=0; until [ -e end ] || [ ! -d $PWD ] || [ $i = 900 ]; do i=$((i+1)); printf "line "; sleep 0.02; echo $i; done; await end; echo $i > lines; exit 7`)},
 				// It ends as soon as the old agent has stopped.
 				{Name: "gap", Schedule: manualOnly, More: captured, Command: s.script("echo before; await gap; echo after; exit 9")},
-				{Name: "clean", Schedule: manualOnly, More: captured, Command: "ls /proc/self/fd; env | grep HANDOVER; grep SigIgn /proc/self/status"},
+				{Name: "clean", Schedule: manualOnly, More: captured, Command: "ls /proc/self/fd; env | grep HANDOVER || :; grep SigIgn /proc/self/status"},
 			}
 		}
 		a := newAlone(t, o)

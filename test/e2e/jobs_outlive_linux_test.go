@@ -128,7 +128,7 @@ func TestAdoptedRunKeepsItsFailureOrCancellation(t *testing.T) {
 	const stay = "until [ -e end ]; do sleep 0.05; done 2>/dev/null"
 	a := newAlone(t, testcluster.Options{Durable: true},
 		testcluster.Job{Name: "noisy", Schedule: manualOnly, More: captured + "failsWhen: {producesStderr: true}\n", Command: "cd " + dir + "; echo corrupt >&2; seq 2000; " + stay},
-		testcluster.Job{Name: "tidy", Schedule: manualOnly, More: "killTimeout: 600\n", Command: "cd " + dir + "; trap ': >term' TERM; : >ready; " + stay + "; exit 0"})
+		testcluster.Job{Name: "tidy", Schedule: manualOnly, More: "killTimeout: 600\n", Command: "set +e; cd " + dir + "; trap ': >term' TERM; : >ready; " + stay + "; exit 0"})
 	await := func(name string) {
 		testcluster.Eventually(t, name, func() error { _, err := os.Stat(filepath.Join(dir, name)); return err })
 	}

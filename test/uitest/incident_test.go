@@ -65,7 +65,7 @@ func TestMitigationAborted(t *testing.T) {
 	for _, name := range names {
 		jobs = append(jobs, testcluster.Job{
 			Name: name, Schedule: never, More: "killTimeout: 120",
-			Command: fmt.Sprintf("trap 'touch %[1]s.term' TERM; [ -e %[1]s ] || { touch %[1]s; exit 7; }; %[2]s", filepath.Join(marks, name), g.wait()),
+			Command: fmt.Sprintf("set +e; trap 'touch %[1]s.term' TERM; [ -e %[1]s ] || { touch %[1]s; exit 7; }; %[2]s", filepath.Join(marks, name), g.wait()),
 		})
 	}
 	n := alone(t, jobs...)

@@ -1167,6 +1167,7 @@
  * @property {string} [file]
  * @property {number} [line]
  * @property {number} [version]
+ * @property {string} [runs_with]
  * @property {Array<{key: string, text: string, secret?: boolean}>} values
  */
 

@@ -1,0 +1,96 @@
+package run
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Shell is a shell together with its options.
+type Shell struct {
+	Program  string // "" is the system's shell
+	ErrExit  bool   // the option -e
+	Pipefail bool
+	standsIn bool // Program is bash, and replaces a system shell that lacks pipefail
+}
+
+// IsBash reports whether a shell setting names bash.
+func IsBash(program string) bool { return filepath.Base(program) == "bash" }
+
+// SupportingPipefail returns the shell for a command that needs pipefail. s must be bash or the system's shell. If the
+// system's shell lacks the option, as dash does before Debian 13, bash stands in. Without bash, the option is dropped.
+func (s Shell) SupportingPipefail() Shell {
+	if IsBash(s.Program) || systemShellHasPipefail() {
+		return s
+	}
+	for _, bash := range []string{"/bin/bash", "/usr/bin/bash", "/usr/local/bin/bash"} {
+		if _, err := os.Stat(bash); err == nil {
+			s.Program, s.standsIn = bash, true
+			return s
+		}
+	}
+	s.Pipefail = false
+	return s
+}
+
+// Words returns the program and its options.
+func (s Shell) Words() []string {
+	words := []string{ShellArgv(s.Program, "")[0]}
+	if s.standsIn { // Like dash, bash then reads no startup files and does not expand braces.
+		words = append(words, "--posix", "--norc", "+B")
+	}
+	if s.ErrExit {
+		words = append(words, "-e")
+	}
+	if s.Pipefail {
+		words = append(words, "-o", "pipefail")
+	}
+	return words
+}
+
+// Command returns the arguments and the environment that run a command line with the variables in env.
+func (s Shell) Command(line string, env []string) (argv, fullEnv []string) {
+	if !s.standsIn {
+		return append(s.Words(), ShellArgv(s.Program, line)[1:]...), env
+	}
+	// Bash gives up a special variable, even a read-only one, if the variable comes from the environment and is then unset.
+	unset := "unset"
+	for name := range strings.FieldsSeq(bashVariables) {
+		if !slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, name+"=") }) {
+			env, unset = append(slices.Clip(env), name+"="), unset+" "+name
+		}
+	}
+	return append(s.Words(), "-c", unset+"; "+dashEcho+dashPrintf+line, systemShell), env
+}
+
+// These texts make bash behave like dash. They have no newline, so that errors in the command keep their line numbers.
+const (
+	bashVariables = "BASH BASHPID BASH_VERSION DIRSTACK EPOCHREALTIME EPOCHSECONDS EUID FUNCNAME GROUPS HISTCMD HOSTTYPE " +
+		"LINENO MACHTYPE OSTYPE RANDOM SECONDS SRANDOM UID"
+
+	// The echo of dash has only the option -n, and expands backslashes as %b does, except for \x, \u, \U and \E. The function
+	// first replaces \\ by its octal code, so that each remaining backslash begins a sequence.
+	dashEcho = `echo() { local IFS=' ' LC_ALL=C _end='\n' _c; [ "${1-}" != -n ] || { _end=; shift; }; set -- "$*"; ` +
+		`[[ $1 != *\\* ]] || for _c in '\' x u U E; do set -- "${1//"\\$_c"/"\\0134${_c#\\}"}"; done; builtin printf "%b$_end" "$1"; }; `
+
+	// dashPrintf leaves the formats in which the shells differ to the system's shell.
+	dashPrintf = `printf() { case ${1-} in *\\[xuUE\"\'?]* | *%b*) ` + systemShell + ` -c 'printf "$@"' "$0" "$@";; ` +
+		`*) builtin printf "$@";; esac; }; `
+)
+
+// knownPipefail is the result of systemShellHasPipefail, once the shell has answered.
+var knownPipefail atomic.Pointer[bool]
+
+func systemShellHasPipefail() bool {
+	if known := knownPipefail.Load(); known != nil {
+		return *known
+	}
+	r := Start(Spec{Argv: []string{systemShell, "-o", "pipefail", "-c", ":"}, ExecutionTimeout: 10 * time.Second}).Result()
+	if r.Started() && r.ExitCode >= 0 { // Other failures, such as a lack of memory, may be temporary.
+		knownPipefail.Store(new(r.ExitCode == 0))
+	}
+	return r.ExitCode == 0
+}
