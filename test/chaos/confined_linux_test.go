@@ -72,13 +72,12 @@ func (s setup) pinToConfined(jobs []job) []job {
 		}
 	}
 
-	if !s.upgrade { // These jobs are due at every beat, so cutAfterGrant leaves their grants unused.
-		jobs = append(jobs,
-			job{Job: spec{Name: "web-forbid", Period: 2 * time.Second, Forbid: true}},
-			job{Job: spec{Name: "web-replace", Period: 2 * time.Second, Replace: true}},
-		)
-		pin(fleetTag, s.Confined, "web-forbid", "web-replace")
-	}
+	// These jobs are due at every beat, so cutAfterGrant leaves their grants unused.
+	jobs = append(jobs,
+		job{Job: spec{Name: "web-forbid", Period: 2 * time.Second, Forbid: true}},
+		job{Job: spec{Name: "web-replace", Period: 2 * time.Second, Replace: true}},
+	)
+	pin(fleetTag, s.Confined, "web-forbid", "web-replace")
 	pin(fleetTag, s.Confined, "web-tick")
 	pin(confinedTag, confinedNodes, "web-prefer", "pinned-every", "patient", "all", "forbid", "flaky", "needy")
 	pin(confinedTag, confinedNodes, replaceJob, carefulJob, pausedJobs[0])

@@ -21,7 +21,7 @@ type job struct {
 	prologue string // the first lines of its command
 	script   string // further commands
 	tag      string // that selects its Nodes; "" is that of the tagged nodes
-	ownGroup bool   // its script runs under timeout(1), which creates a process group that 0.7.0 did not signal
+	ownGroup bool   // its script runs under timeout(1), which creates a process group of its own
 	more     object // further keys
 }
 
@@ -64,7 +64,7 @@ func workload(s setup) []job {
 		{Job: spec{Name: "every", Period: 5 * second, Policy: judge.EveryNode}},
 		{Job: spec{Name: "flaky", Period: 6 * second, Retries: 2}, fails: "a <= s / 6 % 4"},
 		{Job: spec{Name: "forbid", Period: 3 * second, Forbid: true, Retries: 1, Lasts: 3 * second / 2}, fails: "s % 4 == 1 && a == 1"},
-		{Job: spec{Name: replaceJob, Period: 3 * second, Replace: true}, ownGroup: !s.upgrade},
+		{Job: spec{Name: replaceJob, Period: 3 * second, Replace: true}, ownGroup: true},
 		{Job: spec{Name: carefulJob, Period: 3 * second, OnlyIfLastSucceeded: true}, fails: "s % 12 == 6"},
 		{Job: spec{Name: pausedJobs[0], Period: 2 * second, OnMissed: judge.RunAll}},
 		{Job: spec{Name: pausedJobs[1], Period: 5 * second, OnMissed: judge.RunAll, Policy: judge.EveryNode}},
@@ -106,7 +106,7 @@ func workload(s setup) []job {
 	if s.Confined != nil {
 		jobs = s.pinToConfined(jobs)
 	}
-	if !s.single() && !s.upgrade {
+	if !s.single() {
 		jobs = append(jobs, poolJobs(s)...)
 	}
 	if s.hasNodeLimit() {
@@ -137,8 +137,8 @@ func workload(s setup) []job {
 	return jobs
 }
 
-// hasNodeLimit reports whether all agents know perNode, and can record the runs that outlive them.
-func (s setup) hasNodeLimit() bool { return !s.soak && !s.upgrade && !s.Volatile && !s.hasDisks() }
+// hasNodeLimit reports whether all agents can record the runs that outlive them.
+func (s setup) hasNodeLimit() bool { return !s.soak && !s.Volatile && !s.hasDisks() }
 
 // heavyJobs returns two jobs that are due together, and compete for the one slot of a node.
 func heavyJobs(s setup) (jobs []job) {

@@ -120,16 +120,12 @@ func (p planner) longFaults(judged time.Duration) (first, second phase) {
 	failover := p.setup.Failover
 	switch {
 	case p.setup.Confined != nil:
-		first = lasting(failover, p.cutToOneVoter())
-		if !p.setup.upgrade { // The previous version does not give up an unused grant.
-			first = lasting(judge.UnusedGrantLimit, p.cutAfterGrant()...)
-		}
-		return first, lasting(failover+judge.SlowLinkDelay, slowWorker()...)
+		return lasting(judge.UnusedGrantLimit, p.cutAfterGrant()...), lasting(failover+judge.SlowLinkDelay, slowWorker()...)
 	case p.setup.clock:
 		return lasting(failover, p.clockAhead()), lasting(failover, p.wrongClock())
 	}
 	deck := p.longFaultDeck()
-	if p.setup.rename && !p.setup.upgrade {
+	if p.setup.rename {
 		deck[0].fault, deck[0].renames = judge.Cut, true
 	}
 	deck[0].atLeader = true

@@ -43,9 +43,9 @@ const (
 	noAnswer = -1
 )
 
-// withProblems turns onProblem on, if a run is long enough for a job to be stuck. The previous version has no minGrace.
+// withProblems turns onProblem on, if a run is long enough for a job to be stuck.
 func (s setup) withProblems(duration time.Duration) setup {
-	if duration >= longestRun && !s.upgrade && s.Rules == nil {
+	if duration >= longestRun && s.Rules == nil {
 		s.MinGrace = minGrace
 	}
 	return s

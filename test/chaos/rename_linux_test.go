@@ -75,23 +75,17 @@ func (n naming) of(jobs []job) []job {
 	return jobs
 }
 
-// renames returns deployments of the next naming, independent of the other faults so that they overlap. A new rename is
-// refused beside the previous version, so an upgrade has none.
+// renames returns deployments of the next naming, independent of the other faults so that they overlap.
 func (p planner) renames(duration time.Duration) []step {
 	var steps []step
-	for at := p.between(0, 2); p.setup.rename && !p.setup.upgrade && at < duration; at += p.between(3, 7) {
+	for at := p.between(0, 2); p.setup.rename && at < duration; at += p.between(3, 7) {
 		steps = append(steps, step{at: at, length: p.between(0.1, 2), fault: judge.Reload, nodes: p.shuffled(), renames: true})
 	}
 	return steps
 }
 
-// naming returns the newest naming. With +upgrade, the files have renamedFrom from the beginning.
-func (r *run) naming() naming {
-	if r.setup.upgrade {
-		return namings[1]
-	}
-	return namings[r.renames%len(namings)]
-}
+// naming returns the newest naming.
+func (r *run) naming() naming { return namings[r.renames%len(namings)] }
 
 // nextNaming advances the naming, and reports whether it has. It does so only after each job has run under its newest
 // name, because no cluster can follow a rename that it has never seen.

@@ -89,7 +89,7 @@ func parseSetup(name string) (setup, error) {
 		case option == "burst":
 			s.burst = true
 		case option == "upgrade":
-			s.upgrade, s.Upgrades = true, true
+			s.upgrade = true
 		case option == "packets" && s.gossip():
 			s.packets = true
 			s.Failover = 12 * time.Second // TCP retransmits later and later
@@ -112,7 +112,7 @@ func parseSetup(name string) (setup, error) {
 		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined, +disk, +full and +tiny", name)
 	}
 	if s.upgrade && (s.hasDisks() || s.Deploys) {
-		return s, fmt.Errorf("setup %q: the previous version does not pass +disk, +full, +tiny or +deploy", name)
+		return s, fmt.Errorf("setup %q: +upgrade does not fit +disk, +full, +tiny or +deploy", name)
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
@@ -130,7 +130,7 @@ func parseSetup(name string) (setup, error) {
 		return s, fmt.Errorf("setup %q: +wipe, +join, +disk, +full, +tiny and +apply need a dataDir", name)
 	}
 	// The rules about the pipeline make no exceptions for wrong clocks and failing disks.
-	s.Pipeline = s.Rules == nil && !s.upgrade && !s.clock && !s.hasDisks()
+	s.Pipeline = s.Rules == nil && !s.clock && !s.hasDisks()
 	return s, nil
 }
 

@@ -40,7 +40,6 @@ func TestUpgradeAndDowngradeInPlace(t *testing.T) {
 	}
 }
 
-// The previous version knows only the latest former name, and gives the job a new state.
 func TestJobKeepsItsFormerNamesThroughADowngrade(t *testing.T) {
 	testutil.Long(t, "builds the previous version")
 	t.Parallel()

@@ -65,8 +65,6 @@ type Setup struct {
 	Joins bool
 	// Deploys is set if nodes also return under new names. A single agent needs root for that.
 	Deploys bool
-	// Upgrades is set if the nodes begin on the previous version.
-	Upgrades bool
 	// Workers are those of the Nodes that begin without a vote.
 	Workers []string
 	// Confined are those of the Nodes that are confined workers. They are not among the Workers.

@@ -145,7 +145,7 @@ func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
 // without a majority, and a lost disk may have lost the grant.
 func (e *Evidence) mustWaitFor(j Job, old, r Run) bool {
 	areScheduled := !e.manual(old) && !e.manual(r)
-	return j.Forbid && j.Policy == Leader && areScheduled && !e.Setup.Upgrades && !e.Setup.Volatile && !e.unsettled(anyNode, old.Start, r.Start, Wipe)
+	return j.Forbid && j.Policy == Leader && areScheduled && !e.Setup.Volatile && !e.unsettled(anyNode, old.Start, r.Start, Wipe)
 }
 
 // startedTogetherWithoutMajority reports whether a manual run and a second run may have started before either node could
