@@ -1,10 +1,11 @@
 package gossip
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -59,16 +60,14 @@ const unknownType = "unknown type of request"
 
 // writeMessage sends v as a 32-bit big-endian length and its JSON.
 func writeMessage(w io.Writer, v any) error {
-	var body bytes.Buffer
-	e := json.NewEncoder(&body)
-	e.SetEscapeHTML(false) // it makes texts up to six times as long
-	if err := e.Encode(v); err != nil {
+	body, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.EscapeForHTML(false)) // Escapes make texts up to six times as long.
+	if err != nil {
 		return err
 	}
-	if body.Len() > maxRequest {
-		return fmt.Errorf("a message of %d bytes: at most %d are allowed", body.Len(), maxRequest)
+	if len(body) > maxRequest {
+		return fmt.Errorf("a message of %d bytes: at most %d are allowed", len(body), maxRequest)
 	}
-	_, err := w.Write(appendFrame[uint32](nil, body.Bytes()))
+	_, err = w.Write(appendFrame[uint32](nil, body))
 	return err
 }
 
