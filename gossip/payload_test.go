@@ -145,7 +145,7 @@ func largestMembers(count int) (members []wireMember) {
 		members = append(members, wireMember{
 			NodeName: fmt.Sprintf("%0*d", maxNameLen, i), InstanceID: NewInstanceID(), Tags: strings.Repeat("t", election.MaxTagsLength),
 			Holder: math.MaxUint64, Agreed: true, Stopping: true, Impaired: true, NoSharedJobs: true,
-			wireReadiness: wireReadiness{Unready: strings.Repeat("j", maxUnreadyLen), Truncated: true},
+			Unready: strings.Repeat("j", maxUnreadyLen), Truncated: true,
 		})
 	}
 	return members

@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/store"
@@ -93,7 +92,7 @@ func TestCertificateChecks(t *testing.T) {
 			err = test.creds.verify(chain, host)
 			assert.Equal(t, test.isB, err == nil, "whether an outgoing session to b stays valid (error: %v)", err)
 
-			inbound := &session{sessionConfig: sessionConfig{chain: chain}}
+			inbound := &session{chain: chain}
 			inbound.ctx, inbound.close = context.WithCancelCause(t.Context())
 			sessions := registry{creds: test.creds, log: hclog.NewNullLogger(), sessions: []*session{inbound}}
 			sessions.reverifyInbound()
@@ -159,7 +158,7 @@ func TestWorkerCannotWriteReservedSettings(t *testing.T) {
 	for _, n := range nodes {
 		n.config.Pinned.Voters = []string{"a"}
 		n.config.Pinned.Workers = map[string]bool{"b": true, "c": true}
-		n.config.Replica = newReplica(ReplicaConfig{NodeName: n.host}, nil, states.Content{Disk: register.Disk{Age: millis(time.Hour)}})
+		n.config.Replica = newReplica(ReplicaConfig{NodeName: n.host}, nil, states.Content{Age: millis(time.Hour)})
 	}
 	cluster.startAll()
 	voter, worker := nodes[0], nodes[1]

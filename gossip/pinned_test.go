@@ -103,7 +103,7 @@ func TestPinnedNewNodesWaitForTheStore(t *testing.T) {
 		return a.Update(t.Context(), []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
 	}
 	for _, n := range nodes { // so that none is silent for being new
-		n.config.Replica = newReplica(ReplicaConfig{NodeName: n.host}, nil, states.Content{Disk: register.Disk{Age: core.Time(time.Hour.Milliseconds())}})
+		n.config.Replica = newReplica(ReplicaConfig{NodeName: n.host}, nil, states.Content{Age: core.Time(time.Hour.Milliseconds())})
 	}
 	cluster.startAll("a", "b")
 	cluster.settled(2, "", "a", "b")

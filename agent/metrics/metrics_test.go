@@ -212,7 +212,7 @@ func TestMetricsCountTransitions(t *testing.T) {
 }
 
 func TestProblemsAreExportedOnce(t *testing.T) {
-	failure := health.Problem{OpenProblem: api.OpenProblem{Kind: "failing", Code: "failure", Job: "j", Node: "a", RetryAhead: true}}
+	failure := health.Problem{Kind: "failing", Code: "failure", Job: "j", Node: "a", RetryAhead: true}
 	sources := nothing
 	sources.Problems = func() []health.Problem { return []health.Problem{failure, failure, {Past: true}} }
 	m, err := New(time.Now(), sources)

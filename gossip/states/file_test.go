@@ -39,13 +39,13 @@ func open(t testing.TB, dir string) *writer {
 
 func (w *writer) put(key string, value []byte) error {
 	w.want.Age++
-	cell := register.Cell{Copy: register.Copy{Key: key, Ballot: register.Ballot{Epoch: w.want.Age}, Value: value}}
+	cell := register.Cell{Key: key, Ballot: register.Ballot{Epoch: w.want.Age}, Value: value}
 	if i := slices.IndexFunc(w.want.Cells, func(c register.Cell) bool { return c.Key == key }); i >= 0 {
 		w.want.Cells[i] = cell
 	} else {
 		w.want.Cells = append(w.want.Cells, cell)
 	}
-	changes := Content{Disk: register.Disk{Members: w.want.Members, Age: w.want.Age, Cells: []register.Cell{cell}}}
+	changes := Content{Members: w.want.Members, Age: w.want.Age, Cells: []register.Cell{cell}}
 	if w.NeedsAll() {
 		return w.Write(w.want, true)
 	}

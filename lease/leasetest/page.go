@@ -8,8 +8,6 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
-
-	"github.com/yacron2/yacron2/lease"
 )
 
 // testPages checks that every process reads the newest page of every other process, including a process that has
@@ -70,7 +68,7 @@ func testPages(t *testing.T, s *Setup) {
 	expect(a, map[string]string{b.InstanceID: b.NodeName + " b"})
 
 	// The next process of a node reads the page of its predecessor, and then replaces it.
-	next := &client{Identity: lease.Identity{NodeName: a.NodeName, InstanceID: fmt.Sprintf("%032x", 0xb0)}, t: t}
+	next := &client{NodeName: a.NodeName, InstanceID: fmt.Sprintf("%032x", 0xb0), t: t}
 	next.Store = s.Open(t, Process{Identity: next.Identity, Logger: logger(t)}).Store
 	defer next.Close()
 	expect(next, map[string]string{a.InstanceID: a.NodeName + " aaaa", b.InstanceID: b.NodeName + " b"})

@@ -34,7 +34,7 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 	tb.Cleanup(func() { require.NoError(tb, records.Close()) })
 	var set audit.ScheduleSet
 	for interval, n := range hostJobs {
-		group := audit.Group{Definition: audit.Definition{Schedule: schedule.Saved{Text: fmt.Sprintf("@every %dm", interval)}, Zone: "UTC", Deadline: time.Minute}}
+		group := audit.Group{Schedule: schedule.Saved{Text: fmt.Sprintf("@every %dm", interval)}, Zone: "UTC", Deadline: time.Minute}
 		for i := range n {
 			group.Jobs = append(group.Jobs, fmt.Sprint("every-", interval, "-", i))
 		}
@@ -69,7 +69,7 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 		}
 	}
 	return &Auditor{
-		Schedules: &Schedules{Annotator: Annotator{Node: func() string { return "a" }, History: recent, Archive: records}},
+		Schedules: &Schedules{Node: func() string { return "a" }, History: recent, Archive: records},
 		Progress:  func(string) *scheduler.Progress { return nil },
 		View:      func() *election.View { return nil },
 	}, runs
