@@ -204,6 +204,8 @@ func (x *contractRun) answers() {
 		{"GET", "/audit?from=2h", nil, "", 200, mediaJSON, `{"node":"node-a"`},
 		{"GET", "/audit?from=2099-01-01", nil, "", 400, "text/plain; charset=utf-8", "from must not be in the future"},
 		{"GET", "/calendar.ics?days=32", nil, "", 400, "text/plain; charset=utf-8", "days must be a number from 1 to 31"},
+		{"GET", "/calendar.ics?from=2030-01-01T00:00:00Z&to=2030-01-02T00:00:00Z", asJSON, "", 200, mediaJSON, `{"from":"2030-01-01T00:00:00`},
+		{"GET", "/calendar.ics?from=2030-01-01T00:00:00Z&to=2030-02-02T00:00:00Z", nil, "", 400, "text/plain; charset=utf-8", "to must be at most 31 days after from"},
 		{"GET", "/calendar.ics?match=", nil, "", 400, "text/plain; charset=utf-8", "match must be a job name pattern"},
 		{"GET", slash + "/runs", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","runs":[],"stats":{"total":0,"success":0,"failure":0,"cancelled":0,"success_rate":null,`},
 		{"GET", "/jobs/boot/runs", nil, "", 200, mediaJSON, `{"name":"boot","runs":[{"outcome":"failure","exit_code":1,`},

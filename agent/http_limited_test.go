@@ -130,7 +130,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 		{"GET", "/jobs/mine-first/chain", 200, "mine-first"},
 		{"GET", "/jobs/etl/chain", 200, "etl.load"},
 		{"GET", "/jobs/-/runs?name=hidden-job", 404, ""},
-		{"GET", "/token", 200, `"limited":true`},
+		{"GET", "/token", 200, `"limited":true,"jobs":["mine-`},
 		{"POST", "/reload", 403, "limited to some jobs"},
 		{"GET", "/metrics", 403, "limited to some jobs"},
 		{"POST", "/jobs/mine-job/start", 200, "started"},

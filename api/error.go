@@ -25,6 +25,8 @@ const (
 	CodeAskVoter   = "ask_voter"    // the agent is a confined worker, and the request is about more than its host
 	CodeLocalOnly  = "local_only"   // the agent has no tokens, and does not trust the client
 	CodeChanged    = "changed"      // the request has the condition if_unchanged, and its subject has changed
+
+	CodeUnconfirmed = "unconfirmed" // other nodes have not answered, so the request may or may not have taken effect
 )
 
 // Error is an unsuccessful response from an agent.

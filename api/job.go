@@ -9,6 +9,9 @@ import (
 type Job struct {
 	Name    string `json:"name"`
 	Enabled bool   `json:"enabled"`
+	// FormerNames are the names that the job had before it was renamed, the latest first. Names that a different job
+	// has had too are omitted.
+	FormerNames []string `json:"former_names,omitempty"`
 	// Description is the configured text for people, which may have several lines; absent if there is none.
 	Description string `json:"description,omitempty"`
 	// Labels are the configured labels, by key; absent if there are none.

@@ -29,6 +29,10 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 	if p.Has("match") {
 		match = p.pattern()
 	}
+	now := time.Now()
+	from := p.time("from", now)
+	to := p.time("to", from.AddDate(0, 0, days))
+	p.require(!to.After(from.AddDate(0, 0, maxDays)), "to must be at most 31 days after from")
 	if p.err != nil {
 		return p.err
 	}
@@ -37,9 +41,8 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 		kind = contentTypeJSON
 	}
 	return h.answers.send(w, r, kind, func() ([]byte, error) {
-		now := time.Now()
 		jobs := slices.DeleteFunc(slices.Clone(h.local.visibleJobs(r)), h.local.LeavesToVoters)
-		c := calendarOf(jobs, match, now, now.AddDate(0, 0, days))
+		c := calendarOf(jobs, match, from, to)
 		if kind == contentTypeJSON {
 			return api.Marshal(c)
 		}

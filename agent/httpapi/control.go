@@ -48,7 +48,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	case node != h.local.Name():
 		answer, err = h.peers.Run(r.Context(), node, q) // It has its own time limits.
 		if err != nil && !peer.IsRefusal(err) {
-			err = cmp.Or(h.local.checkConnected(node), unavailable(err.Error()))
+			err = cmp.Or(h.local.checkConnected(node), unconfirmed(err.Error()))
 		}
 	case q.Cancel:
 		answer = q.Execute(ctx, h.dispatcher)

@@ -82,7 +82,7 @@ func (h *clusterRoutes) changeDrains(w response, r *http.Request, action, node s
 	if errors.Is(err, drain.ErrTooMany) {
 		return conflict(err.Error())
 	} else if err != nil {
-		err = unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
+		err = unconfirmed("the cluster has not confirmed the change, which may still take effect: " + err.Error())
 	}
 	if h.actions.record(r, api.Action{Action: action, Target: node}, err); err != nil {
 		return err

@@ -35,6 +35,11 @@ func unavailable(text string) error {
 	return &statusError{status: http.StatusServiceUnavailable, text: text}
 }
 
+// unconfirmed is unavailable for a request that may have taken effect.
+func unconfirmed(text string) error {
+	return &statusError{status: http.StatusServiceUnavailable, text: text, code: api.CodeUnconfirmed}
+}
+
 func bareError(status int, text string) error {
 	return &statusError{status: status, text: text, bare: true}
 }
@@ -95,7 +100,7 @@ func jobError(name string, err error) error {
 	case errors.Is(err, scheduler.ErrChanged), errors.Is(err, scheduler.ErrRepairOutdated):
 		return codedConflict(api.CodeChanged, name+": "+err.Error())
 	case errors.Is(err, scheduler.ErrUnconfirmed):
-		return unavailable(name + ": " + err.Error())
+		return unconfirmed(name + ": " + err.Error())
 	case errors.Is(err, scheduler.ErrNoChain):
 		return conflict("no chain begins with job " + name)
 	case errors.Is(err, scheduler.ErrMayHaveRun):

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"net/http"
+	"strings"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -34,6 +35,9 @@ func access(w response, r *http.Request) error {
 		t = t.user.strongestToken()
 	}
 	answer := api.Access{Name: t.name, Scope: string(config.ScopeRead), Limited: t.jobs != "", Proxy: t.user != nil}
+	if answer.Limited {
+		answer.Jobs = new(strings.Split(string(t.jobs), "\n"))
+	}
 	for name, level := range scopes {
 		if level == t.scope {
 			answer.Scope = string(name)

@@ -141,6 +141,7 @@ paths:
                   name: {type: string}
                   scope: {enum: [read, approve, operate, admin]}
                   limited: {type: boolean, description: The token is limited to some jobs.}
+                  jobs: {type: array, items: {type: string}, description: The patterns of the jobs for which a limited token has its scope.}
                   proxy: {type: boolean, description: "A proxy has signed in the user with this name, and scope is the highest of the groups."}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -1069,6 +1070,8 @@ paths:
         Based only on the schedules. Jobs that fire more than 24 times a day are left out.
       parameters:
         - {name: days, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 31, default: 7}}
+        - {name: from, in: query, description: The calendar begins after this instant. The default is now., schema: {type: string, format: date-time}}
+        - {name: to, in: query, description: "The end of the calendar, in place of days. It can be at most 31 days after the beginning.", schema: {type: string, format: date-time}}
         - {name: match, in: query, description: "A job name pattern, in which each * stands for any text.", schema: {type: string, maxLength: 256, default: "*"}}
       responses:
         "200":
@@ -2070,7 +2073,7 @@ components:
       additionalProperties: false
       properties:
         error: {type: string, minLength: 1}
-        code: {type: string, enum: [ran, may_have_run, ask_voter, local_only, changed], description: "Of some errors: the firing has run, it is not known whether it has, the agent is a confined worker, it has no tokens and does not trust the client, or the condition if_unchanged does not hold."}
+        code: {type: string, enum: [ran, may_have_run, ask_voter, local_only, changed, unconfirmed], description: "Of some errors: the firing has run, it is not known whether it has, the agent is a confined worker, it has no tokens and does not trust the client, the condition if_unchanged does not hold, or the request may have taken effect although other nodes have not confirmed it."}
     Health:
       type: object
       required: [ok]
@@ -2925,6 +2928,7 @@ components:
         enabled: {type: boolean}
         schedule: {type: string}
         command: {type: string}
+        former_names: {type: array, items: {type: string}, description: "The names before a rename, the latest first, except those that a different job has had too."}
         description: {type: string, description: The configured text for people. Absent if there is none.}
         labels: {$ref: "#/components/schemas/Labels", description: Absent if there are none.}
         captureStdout: {type: boolean}

@@ -91,7 +91,7 @@ func (h *pauseRoutes) forward(r *http.Request, p history.Pause, over bool) error
 	refusal, err := h.peers.PauseOn(r.Context(), node, p, over)
 	switch {
 	case !history.InEffect(err):
-		err = unavailable(err.Error())
+		err = unconfirmed(err.Error())
 	case refusal != "":
 		err = conflict("node " + node + ": " + refusal)
 	default:

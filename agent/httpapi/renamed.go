@@ -1,8 +1,7 @@
 package httpapi
 
 import (
-	"slices"
-
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -37,11 +36,10 @@ func renamedOnHosts(jobs ...scheduler.JobStatus) map[history.HostJob]string {
 	return present
 }
 
-// formerNamesOnHost returns the former names of another host's job, without those that a different job has had too.
+// formerNamesOnHost returns the former names of a job if it belongs to another host.
 func formerNamesOnHost(job scheduler.JobStatus) []string {
-	if job.Host == "" || job.Job.Crontab != nil {
+	if job.Host == "" {
 		return nil
 	}
-	isShared := func(name string) bool { _, shared := job.SharedNames[name]; return shared }
-	return slices.DeleteFunc(slices.Clone(job.FormerNames), isShared)
+	return inspect.FormerNames(job)
 }

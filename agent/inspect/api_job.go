@@ -56,6 +56,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	}
 	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
 	out.Crontab = out.Host != "" && j.Job.Crontab != nil
+	out.FormerNames = FormerNames(j)
 	out.OtherPauses = otherPauses(&j, runs)
 	out.Uses = lists.Map(j.Job.Uses, func(l history.Limit) string { return l.Name })
 	out.Parameters = lists.Map(j.Job.Parameters, APIParameter)
@@ -73,6 +74,16 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.ClusterOwner = clusterOwner(j.Job, view)
 	}
 	return out
+}
+
+// FormerNames returns the names of a job before it was renamed, without those that a different job has had too. A crontab
+// entry has none, because its name is only a position in a file.
+func FormerNames(job scheduler.JobStatus) []string {
+	if job.Job.Crontab != nil {
+		return nil
+	}
+	isShared := func(name string) bool { _, shared := job.SharedNames[name]; return shared }
+	return slices.DeleteFunc(slices.Clone(job.FormerNames), isShared)
 }
 
 // otherPauses returns the cluster-wide pauses that apply to a job in addition to JobStatus.Pause.
