@@ -116,17 +116,18 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 	if len(hosts) > 0 {
 		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
 	}
+	grouped, _ := c.client.GroupedJobs(ctx) // only for the wording
+	known := slices.Concat(grouped.Jobs, each(grouped.Groups, func(g api.JobGroup) api.Job { return g.Sample }))
+	for _, job := range known {
+		if slices.Contains(job.FormerNames, c.job) {
+			return failf("the job %q was renamed to %q", c.job, job.Name).withHint("repeat the command with the new name")
+		}
+	}
 	hint := "yacron2 job list shows all jobs"
 	if c.asksConfined(ctx) {
 		hint = confinedHint
 	}
-	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, c.knownJobNames(ctx))).withHint("%s", hint)
-}
-
-// knownJobNames returns the names of the jobs of all hosts.
-func (c *command) knownJobNames(ctx context.Context) []string {
-	grouped, _ := c.client.GroupedJobs(ctx) // only for a suggestion
-	return append(jobNames(grouped.Jobs), each(grouped.Groups, func(g api.JobGroup) string { return g.Name })...)
+	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, jobNames(known))).withHint("%s", hint)
 }
 
 // asksConfined reports whether the connected agent is known to be a confined worker.

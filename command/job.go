@@ -62,6 +62,7 @@ func printJob(e Env, job *api.Job) {
 	var rows [][2]string
 	add := func(label, text string) { rows = append(rows, labelledLines(label, text)...) }
 	add("Job", job.Name)
+	add("Formerly", strings.Join(job.FormerNames, ", "))
 	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
 	add("Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
 	add("Captures", capturesText(job))

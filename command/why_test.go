@@ -136,6 +136,11 @@ func TestWhyOnAFollower(t *testing.T) {
 	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (paused) on yacron-b"}, nil)
 }
 
+func TestFormerNameLeadsToThePresentName(t *testing.T) {
+	address := serve(t, map[string]any{"/job-groups": api.GroupedJobs{Jobs: []api.Job{{Name: "web-warm", FormerNames: []string{"cache", "warm"}}}}})
+	run(t, nil, "job", "show", "warm", "-address", address).expect(t, exitFailed, nil, []string{`the job "warm" was renamed to "web-warm"`})
+}
+
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
 	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"the job has not run or been due yet\n"}, nil)
