@@ -167,7 +167,7 @@ func TestProblemsOfAWorker(t *testing.T) {
 	p.Press("1")
 	p.SeeText(nodeRow, "is not responding", "blocks export, trim")
 	p.SeeText(browser.TestID("fold-row"), "web1", "1 job will not run: trim")
-	p.SeeText(export, "A run was interrupted on web1")
+	p.SeeText(export, "A run may still be in progress on web1")
 	p.SeeText(browser.TestID("show-failed"), "Failing 2") // train and export, but not trim
 	examineEverywhere(t, p, "missing-host")
 	p.Click(export)

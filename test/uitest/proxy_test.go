@@ -143,6 +143,13 @@ func (p *proxy) hold(resp *http.Response) error {
 	return nil
 }
 
+// loseResponses makes the page lose the response to each action, after the agent has carried it out.
+const loseResponses = `window.fetch = ((send) => async (path, init) => {
+	const response = await send(path, init);
+	if (init.method === 'POST') throw new TypeError('Failed to fetch');
+	return response;
+})(fetch)`
+
 // noTimeouts makes a page wait for a held response, however long the test takes.
 const noTimeouts = "AbortSignal.timeout = () => new AbortController().signal"
 

@@ -74,7 +74,7 @@ func TestSilenceOfAHost(t *testing.T) {
 	p.ClickButton(panel, "Silence")
 	p.SeeText(silenceForm, "Covers the problems of yacron-c itself")
 	p.ClickButton(silenceForm, "Silence")
-	p.SeeText(toast, "has not yet reached yacron-c")
+	p.SeeText(toast, "Not in effect on these nodes: yacron-c")
 	p.SeeText(panel, "yacron-c (silenced)")
 	p.Gone(banner("problem"))
 	examineEverywhere(t, p, "silenced-node")

@@ -3,7 +3,6 @@
 import './shell/alert-bar.js';
 import './cluster/cluster-panel.js';
 import './cluster/recent-events.js';
-import './job-page/job-history.js';
 import './job-page/job-schedule.js';
 import './output/log-view.js';
 import * as actions from './actions/actions.js';
@@ -25,7 +24,7 @@ import { store } from './state/store.js';
 import { startTheme, themes } from './shell/theme.js';
 import { startTokens } from './shell/token-dialog.js';
 import { closeWallboard, openWallboard } from './health/wallboard.js';
-import { split } from './api/qualified-names.js';
+import { presentName, split } from './api/qualified-names.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
@@ -59,8 +58,20 @@ function go(hash) {
   route();
 }
 
+/** Replaces the former name of a job in the address, and reports whether there was one. */
+function followRename() {
+  const [what, name = ''] = segments();
+  const isRenamed = ['job', 'start', 'chain', 'pause'].includes(what) && presentName(name) !== name;
+  if (isRenamed) {
+    const parts = location.hash.split('/').with(1, encodeURIComponent(presentName(name)));
+    history.replaceState(history.state, '', location.pathname + location.search + parts.join('/'));
+  }
+  return isRenamed;
+}
+
 /** Shows the view that the URL fragment selects. */
 function route() {
+  followRename();
   const [what = '', name = '', part = '', run = ''] = segments();
   store.want('page', { host: split(name).host });
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
@@ -154,7 +165,7 @@ const onSubject = (what) => () => {
 };
 
 /** @param {(name: string) => void} what */
-const operate = (what) => onSubject((name) => store.may('operate') && what(name));
+const operate = (what) => onSubject((name) => store.mayOperateOn(name) && what(name));
 
 /** Offers to stop the run that is shown, or else the newest run of a job. @param {string} name */
 function stop(name) {
@@ -223,6 +234,7 @@ find(document, '.skip', HTMLElement).addEventListener('click', (event) => {
 addEventListener('hashchange', route);
 addEventListener('popstate', route);
 store.on('day', expireDrawings);
+store.on('jobs', () => followRename() && route());
 startTokens();
 startNotices();
 store.start();

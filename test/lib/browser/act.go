@@ -159,17 +159,39 @@ type spot struct {
 // moved or was replaced, the click is discarded and repeated.
 func (p *Page) Click(selector string) {
 	p.tb.Helper()
-	p.click("a click on "+selector, "one("+Quote(selector)+")")
+	p.click("a click on "+selector, "one("+Quote(selector)+")", mouseClick)
+}
+
+// Tap is like Click, but uses a finger. The page needs Options.Touch.
+func (p *Page) Tap(selector string) {
+	p.tb.Helper()
+	p.click("a tap on "+selector, "one("+Quote(selector)+")", tap)
+}
+
+func mouseClick(at spot) chromedp.Action[chromedp.Void] { return chromedp.MouseClickXY(at.X, at.Y) }
+
+func tap(at spot) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		for _, event := range []input.DispatchTouchEventParams{
+			{Type: "touchStart", TouchPoints: []*input.TouchPoint{{X: at.X, Y: at.Y}}},
+			{Type: "touchEnd", TouchPoints: []*input.TouchPoint{}},
+		} {
+			if _, err := chromedp.Call(ctx, input.DispatchTouchEvent, event); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // ClickButton clicks the button with the given label inside an element.
 func (p *Page) ClickButton(within, words string) {
 	p.tb.Helper()
-	p.click("a click on "+words, "all("+Quote(within+" button")+").find((b) => visible(b) && b.innerText.trim() === "+Quote(words)+")")
+	p.click("a click on "+words, "all("+Quote(within+" button")+").find((b) => visible(b) && b.innerText.trim() === "+Quote(words)+")", mouseClick)
 }
 
 // click clicks the centre of the element that a JavaScript expression returns.
-func (p *Page) click(what, element string) {
+func (p *Page) click(what, element string, gesture func(spot) chromedp.Action[chromedp.Void]) {
 	p.tb.Helper()
 	var at spot
 	p.poll(what, func() (bool, error) {
@@ -194,7 +216,7 @@ func (p *Page) click(what, element string) {
 		if err != nil || at.Problem != "" {
 			return false, err
 		}
-		if err := p.try(chromedp.MouseClickXY(at.X, at.Y)); err != nil {
+		if err := p.try(gesture(at)); err != nil {
 			return false, err
 		}
 		reached, err := eval[bool](p, "window.reached !== false")

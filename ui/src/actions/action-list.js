@@ -4,8 +4,8 @@
 import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated } from '../lib/dom.js';
-import { verbs, widened, withLocalTimes } from './action-text.js';
-import { Filters } from '../widgets/filters.js';
+import { verbs, withLocalTimes } from './action-text.js';
+import { Filters, widened } from '../widgets/filters.js';
 import { listed, utc, when } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
 import { store } from '../state/store.js';
@@ -14,7 +14,7 @@ import { targetText } from '../lib/name-patterns.js';
 class ActionList extends HTMLElement {
   #filters = new Filters();
   #list = new PagedList(this.#filters, ['Time', 'Who', 'Action', 'Via', 'Details'], async (query) => {
-    const page = await api.actions(widened(query, (name) => store.entries.has(name)));
+    const page = await api.actions(widened(query));
     return {
       rows: page.actions.map(row),
       next: page.next_cursor,

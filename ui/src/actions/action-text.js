@@ -1,4 +1,4 @@
-// The words and the filters of the action log. Everything is pure.
+// The words of the action log. Everything is pure.
 
 import { when } from '../lib/format.js';
 
@@ -9,17 +9,6 @@ export const verbs = [
   ...['reload', 'apply', 'snapshot', 'restore', 'drain', 'undrain', 'invite', 'revoke', 'join', 'leave', 'remove'],
   ...['replace', 'promote', 'demote', 'tag', 'recover'],
 ];
-
-/**
- * Makes the filters for the job and the user match parts of names. A pattern or the whole name of a job stays as it is.
- * @param {URLSearchParams} query
- * @param {(name: string) => boolean} isJob
- */
-export function widened(query, isJob) {
-  const isPart = (/** @type {string} */ name, /** @type {string} */ text) =>
-    !text.includes('*') && (name === 'who' || (name === 'job' && !isJob(text)));
-  return new URLSearchParams([...query].map(([name, text]) => [name, isPart(name, text) ? `*${text}*` : text]));
-}
 
 /** Shows the times in the details of an action in the reader's zone, except in the user's note. @param {string} detail @param {number} now */
 export function withLocalTimes(detail, now) {

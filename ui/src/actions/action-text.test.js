@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 process.env.TZ = 'Europe/Berlin';
-const { widened, withLocalTimes } = await import('./action-text.js');
+const { withLocalTimes } = await import('./action-text.js');
 
 test("times are in the reader's zone, and notes stay as they are", () => {
   const detail = 'planned from 2026-01-05T06:00:00Z until 2026-01-06T06:00:00Z: until 2026-01-07T06:00:00Z';
@@ -19,10 +19,4 @@ test('a dismissal names its firings in local time', () => {
     local('the firings from 2026-01-04T06:00:00Z to 2026-01-05T06:00:00Z: old'),
     'the firings from 07:00 yesterday to 07:00: old',
   );
-});
-
-test('a part of a name finds its entries', () => {
-  const widen = (query) => String(widened(new URLSearchParams(query), (name) => name === 'backup'));
-  assert.equal(widen('job=back&who=ops&action=pause'), 'job=*back*&who=*ops*&action=pause');
-  assert.equal(widen('job=backup&who=o*'), 'job=backup&who=o*');
 });

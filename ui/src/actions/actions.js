@@ -7,43 +7,17 @@ import { startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
-import { count, errorText, listed, when } from '../lib/format.js';
+import { count, listed, when } from '../lib/format.js';
 import { activeRuns, pausesOf, problemsOf } from '../health/job-health.js';
 import { selects, targetText } from '../lib/name-patterns.js';
+import { attempt } from './results.js';
+import { undoneNote } from './plan-table.js';
 import { split } from '../api/qualified-names.js';
 import { valueLines } from '../runs/values.js';
 import { ownerOf } from '../cluster/host-work.js';
 import { stoppedRound } from '../chains/stopped-round.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
-
-/**
- * @param {string} failed prefix of the error message
- * @param {() => Promise<string>} act returns the success message, or '' for none
- * @returns {Promise<boolean>} whether it succeeded
- */
-async function attempt(failed, act) {
-  try {
-    const message = await act();
-    if (message) {
-      toast(message, 'good');
-    }
-    return true;
-  } catch (error) {
-    toast(`${failed}: ${errorText(error)}`, 'bad');
-    askToSignIn(error);
-    return false;
-  }
-}
-
-/** Asks the user to sign in or for a token, if that is the cause of an error. @param {unknown} error */
-export function askToSignIn(error) {
-  if (error instanceof api.SignInError) {
-    store.refresh(); // which shows the banner
-  } else if (error instanceof api.APIError && error.status === 401 && !(error instanceof api.LocalOnlyError)) {
-    document.dispatchEvent(new CustomEvent('locked'));
-  }
-}
 
 /**
  * Whether a start on a node would overlap a run on another, against the job's concurrencyPolicy.
@@ -57,7 +31,7 @@ export const overlaps = (job, node) =>
   activeRuns(job).some((one) => one.node !== node);
 
 /**
- * Warns if a start would overlap a run on another node, or leave a round stopped. The user can confirm
+ * Warns if a start would overlap a run on another node, or leave a round stopped or firings undone. The user can confirm
  * it, except for an overlap under Forbid.
  * @param {Job} job
  * @param {string} node
@@ -86,7 +60,9 @@ export async function confirmStart(job, node, ask = false) {
   if (!round) {
     const where = store.nodes.length > 1 ? ` on ${job.host ?? node}` : '';
     const effect = `This starts one extra run${where}, with today's date.`;
-    return !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, isolated(effect))], 'Run now');
+    const undone = await undoneNote([job]);
+    const content = [h('p', {}, isolated(effect)), ...undone];
+    return (!ask && undone.length === 0) || confirmed(`Run ${job.name} now?`, 'run-dialog', content, 'Run now');
   }
   return confirmed(
     'The chain will not continue',
@@ -107,17 +83,15 @@ export async function confirmStart(job, node, ask = false) {
 /**
  * @param {string} name
  * @param {string} verb past participle
- * @param {() => Promise<Start|Response>} act
+ * @param {() => Promise<Partial<Start>>} act
  */
-async function actOnJob(name, verb, act) {
-  const done = await attempt(`${name} was not ${verb}`, async () => {
-    const answer = await act();
-    const namesNode = 'node' in answer && verb === 'started' && store.nodes.length > 1;
-    return `${name}: ${'reason' in answer ? answer.reason : namesNode ? `${verb} on ${answer.node}` : verb}`;
+const actOnJob = (name, verb, act) =>
+  attempt(`${name} was not ${verb}`, async () => {
+    const { node, reason } = await act();
+    void store.touch(name); // With many jobs, the whole list takes longer.
+    const namesNode = node && verb === 'started' && store.nodes.length > 1;
+    return { text: `${name}: ${reason ?? (namesNode ? `${verb} on ${node}` : verb)}` };
   });
-  await store.touch(name);
-  return done;
-}
 
 /**
  * The node on which a manual start runs: the job's owner if this node can ask it, or else '' for this node.
@@ -226,24 +200,14 @@ export const askCancelRemoved = (run) => askStop({ job: run.job, run });
 /** @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
 const named = (which) => which.job ?? (targetText(which) === '*' ? 'All jobs' : `Jobs that match ${targetText(which)}`);
 
-/** @param {string[]} nodes that have not received the change yet */
-const pending = (nodes) => (nodes.length > 0 ? `; the change has not yet reached ${nodes.join(', ')}` : '');
-
-/** @param {string} [warning] why a change that is in effect could not be stored */
-function warn(warning) {
-  if (warning) {
-    toast(`Warning: ${warning}`, 'bad');
-  }
-}
-
 /**
  * Pauses jobs on all nodes, or the job of one host there.
  * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @param {string} until
  * @param {string} note
  */
-export async function pause(which, until, note) {
-  const done = await attempt(`${named(which)}: not paused`, async () => {
+export const pause = (which, until, note) =>
+  attempt(`${named(which)}: not paused`, async () => {
     const job = store.entries.get(which.job ?? '')?.job;
     const body = note ? { until, note } : { until };
     const {
@@ -251,12 +215,12 @@ export async function pause(which, until, note) {
       unreached,
       warning,
     } = await (job?.host ? api.pauseOnHost(job.name, body) : api.pause(which, body));
-    warn(warning ?? made?.warning);
-    return `${named(which)}: paused${made?.until ? ` until ${when(made.until, store.now())}` : ''}${pending(unreached)}`;
+    const text = `${named(which)}: paused${made?.until ? ` until ${when(made.until, store.now())}` : ''}`;
+    return { text, unreached, warning: warning ?? made?.warning };
   });
-  store.refresh();
-  return done;
-}
+
+/** Whether a job has a pause that the token may end. @param {Job} job */
+export const mayResume = (job) => pausesOf(job).some(({ match }) => store.mayOperateOn(match ?? job.name));
 
 /** The jobs of a resume that a different pause still covers. @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
 async function stillPaused({ job: name, ...target }) {
@@ -272,19 +236,16 @@ async function stillPaused({ job: name, ...target }) {
 }
 
 /** Ends a pause. @param {{job?: string, match?: string, labels?: Record<string, string>}} which */
-export async function resume(which) {
+export function resume(which) {
   const job = store.entries.get(which.job ?? '')?.job;
   const isOnHostOnly = job?.host && !pausesOf(job).some(({ everywhere }) => everywhere);
-  const done = await attempt(`${named(which)}: not resumed`, async () => {
+  return attempt(`${named(which)}: not resumed`, async () => {
     const { unreached, warning } = await (isOnHostOnly ? api.resumeOnHost(job.name) : api.resume(which));
-    warn(warning);
     const left = await stillPaused(which);
     const result =
       left.length > 0 ? `this pause has ended, but a different pause still covers ${listed(left)}` : 'resumed';
-    return `${named(which)}: ${result}${pending(unreached)}`;
+    return { text: `${named(which)}: ${result}`, unreached, warning };
   });
-  store.refresh();
-  return done;
 }
 
 /**
@@ -293,15 +254,8 @@ export async function resume(which) {
  * @param {string} verb past participle
  * @param {() => Promise<{unreached?: string[], warning?: string}>} send
  */
-async function changePeriod(noun, verb, send) {
-  const done = await attempt(`The ${noun} was not ${verb}`, async () => {
-    const { unreached = [], warning } = await send();
-    warn(warning);
-    return `The ${noun} was ${verb}${pending(unreached)}`;
-  });
-  store.refresh();
-  return done;
-}
+const changePeriod = (noun, verb, send) =>
+  attempt(`The ${noun} was not ${verb}`, async () => ({ ...(await send()), text: `The ${noun} was ${verb}` }));
 
 /** @param {SilenceRequest} request */
 export const silence = (request) => changePeriod('silence', 'created', () => api.silence(request));
@@ -316,20 +270,17 @@ export const plan = (period) => changePeriod(period.kind, 'planned', () => api.p
 export const withdraw = (period) => changePeriod(period.kind, 'withdrawn', () => api.withdraw(period));
 
 /** Loads the configuration. */
-export async function reload() {
-  await attempt('The configuration was not loaded', async () => {
+export const reload = () =>
+  attempt('The configuration was not loaded', async () => {
     const status = await api.reload();
     if (status.state === 'failed') {
       const inEffect = status.settings_loaded
         ? "the host's new settings were loaded, but the previous jobs stay in effect"
         : 'the previous configuration stays in effect';
-      toast(`The configuration has ${count(status.errors.length, 'error')}: ${inEffect}`, 'bad');
-      return '';
+      throw new Error(`it has ${count(status.errors.length, 'error')}, so ${inEffect}`);
     }
-    return `Configuration loaded: ${count(status.jobs, 'job')}`;
+    return { text: `Configuration loaded: ${count(status.jobs, 'job')}` };
   });
-  store.refresh();
-}
 
 /**
  * @param {string} text

@@ -2,9 +2,11 @@
 
 import * as api from '../api/client.js';
 import { copy, overlaps, sendCancel, startOnOwner } from './actions.js';
+import { undoneNote } from './plan-table.js';
+import { explainFailure } from './results.js';
 import { failedRun, valuesOfRun } from './earlier-values.js';
 import { open } from '../widgets/dialog.js';
-import { actionButton, button, h, isolated, setText } from '../lib/dom.js';
+import { actionButton, button, h, isolated, replace, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { withSameError } from '../health/job-health.js';
 import { detail } from '../health/status-text.js';
@@ -29,8 +31,9 @@ async function start(name) {
   return job && store.allows(job, store.node) ? startOnOwner(job, send) : send('owner');
 }
 
-/** @param {string[]} names */
-export function openMitigation(names) {
+/** @param {string[]} selected the jobs to list, unless the token does not cover them */
+export function openMitigation(selected) {
+  const names = selected.filter((name) => store.mayOperateOn(name));
   const rows = names.map((name) => {
     const job = store.entries.get(name)?.job;
     const twice = job !== undefined && overlaps(job, store.node);
@@ -54,6 +57,8 @@ export function openMitigation(names) {
   const abort = button('Abort', () => busy?.abort());
   /** @type {AbortController|null} */
   let busy = null;
+  /** Whether the dialog has said what the starts would leave undone. */
+  let isExplained = false;
 
   /** @param {Row} row */
   const runs = ({ name }) => store.entries.get(name)?.job.running === true;
@@ -64,7 +69,7 @@ export function openMitigation(names) {
     const [n, cancel] = [chosen(() => true).length, chosen(runs).length];
     setText(startAll, n === names.length ? `Start all ${n}` : `Start ${n}`);
     setText(cancelAll, `Cancel ${cancel} running`);
-    startAll.disabled = busy !== null || n === 0;
+    startAll.disabled = busy !== null || n === 0 || !isExplained;
     cancelAll.disabled = busy !== null || cancel === 0;
     abort.disabled = busy === null;
   };
@@ -78,7 +83,10 @@ export function openMitigation(names) {
     const { signal } = (busy = new AbortController());
     const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
     const queue = chosen(fits);
-    let [done, failed] = [0, 0];
+    let [done, failed, unknown] = [0, 0, 0];
+    const left = () => queue.length - done - failed - unknown;
+    const counts = () =>
+      `${done} ${verb}, ${failed} refused${unknown > 0 ? `, ${unknown} with an unknown result` : ''}`;
     /** @type {Set<Promise<void>>} */
     const inFlight = new Set();
     rows.forEach(({ status }) => setText(status, ''));
@@ -95,14 +103,18 @@ export function openMitigation(names) {
         status.className = 'is-ok';
         setText(status, verb);
       } catch (error) {
-        failed++;
+        if (error instanceof api.UnknownResult) {
+          unknown++;
+        } else {
+          failed++;
+        }
         status.className = 'is-failed';
-        setText(status, format.errorText(error));
+        setText(status, explainFailure(`Not ${verb}`, error));
         if (error instanceof api.APIError && (error.status === 401 || error.status === 403)) {
           busy?.abort(); // the others would be refused as well
         }
       }
-      setText(tally, `${done} ${verb}, ${failed} refused, ${queue.length - done - failed} to go`);
+      setText(tally, `${counts()}, ${left()} to go`);
     };
 
     for (const row of queue) {
@@ -117,10 +129,9 @@ export function openMitigation(names) {
       await Promise.race([aborted, inFlight.size < maxConcurrent ? pause : Promise.race(inFlight).then(() => pause)]);
     }
     await Promise.all(inFlight);
-    const left = queue.length - done - failed;
-    setText(tally, `${done} ${verb}, ${failed} refused${left > 0 ? `, ${left} skipped` : ''}.`);
+    setText(tally, `${counts()}${left() > 0 ? `, ${left()} skipped` : ''}.`);
     if (!dialog.open) {
-      toast(`${done} ${verb}, ${failed} refused, ${left} skipped`, left > 0 ? 'bad' : 'good');
+      toast(tally.textContent, done === queue.length ? 'good' : 'bad');
     }
     busy = null;
     // Move the focus to the result, not to a button that would start everything again.
@@ -131,6 +142,12 @@ export function openMitigation(names) {
     draw();
   };
 
+  const undone = h('div', { class: 'question' });
+  void undoneNote(names.flatMap((name) => store.entries.get(name)?.job ?? [])).then((note) => {
+    replace(undone, ...note);
+    isExplained = true;
+    draw();
+  });
   const dialog = open('Start or stop jobs', 'mitigation-dialog', [
     h(
       'p',
@@ -138,6 +155,7 @@ export function openMitigation(names) {
       `Jobs start ${stagger} ms apart, with today's date and the values of the run that failed. Cancelling ends all runs of a job on one node.`,
     ),
     h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)),
+    undone,
     tally,
     h(
       'div',

@@ -2,20 +2,19 @@
 
 import * as actions from './actions.js';
 import { segments } from '../routing/fragments.js';
-import { withoutOverrides } from '../lib/text-direction.js';
 import { actionButton, button, h, isolated, redraw, setText } from '../lib/dom.js';
-import { count, shellWord, when } from '../lib/format.js';
+import { count, when } from '../lib/format.js';
 import { mark } from '../health/status-icons.js';
 import { matches } from '../lib/name-patterns.js';
-import { askSilence, noteAndAuthor } from './silences.js';
-import { PlannedList } from './planned-list.js';
+import { askSilence, beyondToken, noteAndAuthor } from './silences.js';
+import { drawPlanned, periodsAhead } from './planned-list.js';
+import { immediateEffect, pauseCommand, PlannedEffect } from './pause-preview.js';
 import { split } from '../api/qualified-names.js';
 import { confirmed } from '../widgets/dialog.js';
 import { store } from '../state/store.js';
 import { foldedJobs, pausedWords, pauses } from '../health/summary.js';
 
 const hour = 3600;
-const shownFirings = 6;
 
 /** The end of a pause in seconds from its start. @type {[string, (start: Date) => number][]} */
 const ends = [
@@ -48,7 +47,18 @@ class MaintenancePage extends HTMLElement {
     'data-testid': 'pause-which',
   });
   #names = h('datalist', { id: 'job-names' });
-  #planned = new PlannedList();
+  #everyHost = h('input', { type: 'checkbox', 'data-testid': 'pause-every-host' });
+  #everyHostLabel = h(
+    'label',
+    { class: 'check', hidden: true },
+    this.#everyHost,
+    'Pause the jobs with this name on all hosts',
+  );
+  #planned = h('div', { class: 'planned', 'data-testid': 'planned' });
+  #plannedEffect = new PlannedEffect(
+    () => !this.hidden && this.#isPlanned,
+    () => this.#draw(),
+  );
   #starts = h(
     'select',
     { name: 'start', 'data-testid': 'pause-start' },
@@ -97,6 +107,7 @@ class MaintenancePage extends HTMLElement {
         h('span', { class: 'dim' }, 'Enter a name, a pattern such as backup-*, or * for all jobs.'),
       ),
       this.#names,
+      this.#everyHostLabel,
       h('label', {}, 'Start', this.#starts),
       this.#from,
       h('label', {}, 'Duration', this.#ends),
@@ -126,14 +137,14 @@ class MaintenancePage extends HTMLElement {
         }),
       ),
       this.#list,
-      this.#planned.element,
+      this.#planned,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
       h('div', { class: 'halves operates' }, form, this.#preview),
     );
     document.addEventListener('route', () => this.#read());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#draw());
-    store.on('cluster', () => this.hidden || this.#planned.update());
+    store.on('cluster', () => this.#draw());
     this.#read();
   }
 
@@ -143,7 +154,7 @@ class MaintenancePage extends HTMLElement {
     if (view === 'pause') {
       this.#which.value = job ?? '';
       this.#starts.value = 'now';
-      this.#planned.update();
+      this.#everyHost.checked = false;
       this.#draw();
     }
   }
@@ -151,7 +162,20 @@ class MaintenancePage extends HTMLElement {
   /** @returns {{job?: string, match?: string}} */
   #chosen() {
     const text = this.#which.value.trim();
+    if (this.#hasNamesakes() && this.#everyHost.checked) {
+      return { match: split(text).name };
+    }
     return store.entries.has(text) ? { job: text } : { match: text };
+  }
+
+  /** Whether the form names the job of one host, and a job of a different host has the same name. */
+  #hasNamesakes() {
+    const job = store.entries.get(this.#which.value.trim())?.job;
+    const { name } = split(job?.name ?? '');
+    return (
+      job?.host !== undefined &&
+      (store.groups.has(name) || store.list().some((other) => other.job !== job && split(other.job.name).name === name))
+    );
   }
 
   get #isPlanned() {
@@ -170,17 +194,19 @@ class MaintenancePage extends HTMLElement {
     return preset === undefined ? Date.parse(this.#until.value) : date.getTime() + Math.round(1000 * preset);
   }
 
-  #seconds() {
-    const start = this.#start();
-    return Math.round((this.#end(start) - start) / 1000) || 0;
-  }
-
-  /** Why the times in the form cannot be used, or ''. */
-  #timeError() {
-    if (this.#isPlanned && !(this.#start() > store.now())) {
+  /** Why the pause in the form cannot be made, or ''. */
+  #obstacle() {
+    const [{ job, match }, start] = [this.#chosen(), this.#start()];
+    if (match !== '' && !store.mayOperateOn(job ?? match)) {
+      return beyondToken();
+    }
+    if (this.#isPlanned && job !== undefined && this.#hasNamesakes()) {
+      return 'A planned pause covers the jobs with this name on all hosts. Select all hosts, or start the pause now.';
+    }
+    if (this.#isPlanned && !(start > store.now())) {
       return 'Enter a start in the future.';
     }
-    return this.#seconds() > 0 ? '' : `Enter an end ${this.#isPlanned ? 'after the start' : 'in the future'}.`;
+    return this.#end(start) > start ? '' : `Enter an end ${this.#isPlanned ? 'after the start' : 'in the future'}.`;
   }
 
   /** The pause that the new one would replace, if any. */
@@ -189,7 +215,7 @@ class MaintenancePage extends HTMLElement {
     if (this.#isPlanned) {
       const isSame = (/** @type {import('../api/types.js').PlannedPeriod} */ period) =>
         period.kind === 'pause' && period.match === match && !period.labels && period.job === (job && split(job).name);
-      return this.#planned.ahead.find((period) => isSame(period) && Date.parse(period.from) === this.#start());
+      return periodsAhead().find((period) => isSame(period) && Date.parse(period.from) === this.#start());
     }
     const isOfHost = store.entries.get(job ?? '')?.job.host !== undefined;
     return pauses().find(
@@ -198,7 +224,7 @@ class MaintenancePage extends HTMLElement {
   }
 
   async #submit() {
-    if (this.#isSending || this.#timeError()) {
+    if (this.#isSending || this.#obstacle()) {
       return;
     }
     this.#isSending = true;
@@ -234,20 +260,23 @@ class MaintenancePage extends HTMLElement {
       return;
     }
     const { job, match } = this.#chosen();
-    const [now, start, seconds] = [store.now(), this.#start(), this.#seconds()];
-    const end = start + 1000 * seconds;
-    const [timeError, replaced] = [this.#timeError(), this.#replaced()];
-    const period = `${this.#isPlanned ? `from ${when(start, now)} ` : ''}until ${when(end + 500, now)}`; // seconds is rounded
+    const [now, start, obstacle, replaced] = [store.now(), this.#start(), this.#obstacle(), this.#replaced()];
+    const draft = {
+      job,
+      match,
+      isPlanned: this.#isPlanned,
+      start,
+      end: this.#end(start),
+      note: this.#note.value.trim(),
+    };
+    const period = `${draft.isPlanned ? `from ${when(start, now)} ` : ''}until ${when(draft.end, now)}`;
     const chosen =
       job === undefined
-        ? foldedJobs().filter((entry) => matches(match ?? '', entry.group?.name ?? entry.job.name))
+        ? foldedJobs().filter((entry) => matches(match ?? '', split(entry.job.name).name))
         : store.list().filter((entry) => entry.job.name === job);
-    const due = chosen
-      .filter((entry) => !this.#isPlanned && entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
-      .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
-    const running = this.#isPlanned ? 0 : chosen.filter((entry) => entry.job.running).length;
-    setText(this.#send, match === '' || timeError ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} ${period}`);
-    this.#send.disabled = chosen.length === 0 || timeError !== '';
+    setText(this.#send, match === '' || obstacle ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} ${period}`);
+    this.#send.disabled = chosen.length === 0 || obstacle !== '';
+    this.#everyHostLabel.hidden = !this.#hasNamesakes();
     this.#from.hidden = !this.#isPlanned;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
@@ -258,55 +287,23 @@ class MaintenancePage extends HTMLElement {
     const names = [...store.entries.keys()].slice(0, 1000);
     redraw(this.#names, names, () => names.map((value) => h('option', { value })));
     redraw(this.#list, held, () => held.map((pause) => pauseItem(pause, now)));
-    const note = withoutOverrides(this.#note.value.trim());
-    if (match === '' || timeError) {
-      const hint = timeError || 'Enter a job or a pattern to see which firings the pause would skip.';
-      redraw(this.#preview, hint, () => [
-        h('h2', {}, 'What this does'),
-        h('p', { class: timeError && 'is-warning' }, hint),
+    drawPlanned(this.#planned);
+    const heading = h('h2', {}, 'What this does');
+    if (chosen.length === 0 || obstacle) {
+      const absence =
+        match === '' ? 'Enter a job or a pattern to see which firings the pause would skip.' : 'No job matches.';
+      redraw(this.#preview, obstacle || absence, () => [
+        heading,
+        h('p', { class: obstacle && 'is-warning' }, obstacle || absence),
       ]);
       return;
     }
-    const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
-    const from = this.#isPlanned ? ` -from=${new Date(start).toISOString().replace('.000', '')}` : '';
-    const skipped =
-      due.length === 0
-        ? 'Nothing is due during the pause.'
-        : `${count(due.length, 'job')} would have run during the pause.`;
-    const effect = this.#isPlanned
-      ? `Skips the firings of ${count(chosen.length, 'job')} on all hosts ${period}.`
-      : skipped;
-    const what =
-      match === '*'
-        ? '-all'
-        : job === undefined
-          ? `-match=${shellWord(match ?? '')}`
-          : `${job.startsWith('-') ? '-- ' : ''}${shellWord(this.#isPlanned ? split(job).name : job)}`;
     const content = [
-      h('h2', {}, 'What this does'),
-      h('p', {}, chosen.length === 0 ? 'No job matches.' : effect),
+      heading,
       replaced && h('p', { class: 'remark' }, replacement(replaced)),
-      due.length > 0
-        ? h(
-            'ul',
-            {},
-            ...due
-              .slice(0, shownFirings)
-              .map((entry) =>
-                h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)),
-              ),
-          )
-        : null,
-      due.length > shownFirings
-        ? h('p', { class: 'dim' }, `and ${count(due.length - shownFirings, 'more job')}`)
-        : null,
-      running > 0 ? h('p', {}, `${count(running, 'running job')} will not be stopped.`) : null,
+      ...(draft.isPlanned ? this.#plannedEffect.of(draft, chosen) : immediateEffect(draft, chosen)),
       h('h2', {}, 'On the command line'),
-      h(
-        'code',
-        { class: 'command' },
-        `yacron2 pause${from} -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
-      ),
+      h('code', { class: 'command' }, pauseCommand(draft)),
     ];
     redraw(this.#preview, h('div', {}, ...content).textContent, () => content);
   }
@@ -326,11 +323,11 @@ function pauseItem(held, now) {
       pause.until && ` until ${when(pause.until, now)}`,
       h('div', { class: 'dim' }, noteAndAuthor(pause)),
     ),
-    actionButton(
-      'Resume',
-      () => void actions.resume(match === undefined ? { job } : { match: pause.match, labels: pause.labels }),
-      { class: 'operates' },
-    ),
+    store.mayOperateOn(pause.match ?? job) &&
+      actionButton(
+        'Resume',
+        () => void actions.resume(match === undefined ? { job } : { match: pause.match, labels: pause.labels }),
+      ),
   );
 }
 

@@ -22,6 +22,7 @@ import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-h
  *   | {kind: 'repair', firing: string, node?: string, first?: string, command: string, otherwise: Repeat}
  *   | {kind: 'dismiss', selection: Selection}
  *   | {kind: 'round'}
+ *   | {kind: 'give-up'}
  *   | {kind: 'run', node?: string, repeated?: string}
  *   | {kind: 'stop', run?: RunningRun}
  *   | {kind: 'drop'})} Offer
@@ -114,6 +115,9 @@ const suggests = ({ command }, subcommand) => command.startsWith(`yacron2 ${subc
 function advised(job, run, isStep) {
   if (job.awaiting) {
     return decisions(job.name, job.awaiting[0]);
+  }
+  if (problemsOf(job).some((one) => suggests(one, 'cancel'))) {
+    return [{ kind: 'give-up', label: 'Give up the run', job: job.name }];
   }
   const problem = problemsOf(job).find((one) => one.rerun || suggests(one, 'chain run') || suggests(one, 'run'));
   if (problem?.rerun) {

@@ -2,9 +2,11 @@
 
 /** @import {Offer} from './offers.js' */
 import { askDrop, askRun, askStop } from './actions.js';
+import { askGiveUp } from './give-up.js';
 import { decisions } from './offers.js';
 import { askDismiss, askRepair } from './repair-dialogs.js';
 import { askDecision, askRerun, askRetry, askRound } from '../chains/round-dialogs.js';
+import { store } from '../state/store.js';
 import { actionButton } from '../lib/dom.js';
 
 /** Whether a question is being loaded. Its dialog is modal, so it keeps out other actions once it is open. */
@@ -23,6 +25,8 @@ function question(offer) {
       return askRepair(offer, () => question(offer.otherwise));
     case 'dismiss':
       return askDismiss(offer);
+    case 'give-up':
+      return askGiveUp(offer);
     case 'round':
       return askRound(offer);
     case 'stop':
@@ -56,6 +60,7 @@ export function offerButton(offer, look = '') {
   const emphasis = look.includes('plain') ? '' : rejects ? 'danger' : 'primary';
   return actionButton(offer.label, () => perform(offer), {
     class: `${offer.kind === 'decide' ? 'approves' : 'operates'} ${emphasis} ${look}`,
+    hidden: offer.kind !== 'decide' && !store.mayOperateOn(offer.job),
     'aria-label': `${offer.label}: ${offer.job}`,
   });
 }

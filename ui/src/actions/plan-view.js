@@ -85,8 +85,7 @@ export class JobPlan {
 
   #draw() {
     const [job, plan] = [this.#job, this.#plan.answer];
-    // The agent answers 409 during an upgrade from version 0.10.
-    const notice = this.#plan.status === 409 ? '' : this.#plan.notice('the repair plan');
+    const notice = this.#plan.notice('the repair plan');
     redraw(this.#notice, notice, () => [warning(notice)]);
     this.#details.hidden = !job || !plan || firingsIn(plan.work) < 2;
     if (job && plan) {

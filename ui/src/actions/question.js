@@ -1,7 +1,7 @@
 // A dialog that shows the current state of something, and then acts on exactly that state.
 
 /** @import {Child} from '../lib/dom.js' */
-import { askToSignIn } from './actions.js';
+import { explainFailure, reportResult } from './results.js';
 import { APIError, FailedStart } from '../api/client.js';
 import { h, isolated, replace } from '../lib/dom.js';
 import { errorText } from '../lib/format.js';
@@ -42,10 +42,9 @@ export async function ask({ job, title, testid, submit, failed }, load) {
   };
   /** @param {unknown} failure */
   const explain = async (failure) => {
-    askToSignIn(failure);
     const isFromAgent = failure instanceof APIError || failure instanceof FailedStart;
     if (!isFromAgent || failure.code !== 'changed') {
-      return `${failed}: ${errorText(failure)}`;
+      return explainFailure(failed, failure);
     }
     return show().then(
       () =>
@@ -57,20 +56,20 @@ export async function ask({ job, title, testid, submit, failed }, load) {
   const send = async (request) => {
     isSending = true;
     try {
-      toast(`${job ? `${job}: ` : ''}${await request()}`, 'good');
+      reportResult({ text: `${job ? `${job}: ` : ''}${await request()}` });
       dialog.close();
     } catch (failure) {
       replace(error, isolated(await explain(failure)));
     }
     isSending = false;
-    await (job ? store.touch(job) : store.refresh());
+    store.refresh();
+    await (job && store.touch(job)); // With many jobs, the whole list takes longer.
   };
 
   try {
     await show();
   } catch (failure) {
-    toast(`${failed}: ${errorText(failure)}`, 'bad');
-    askToSignIn(failure);
+    toast(explainFailure(failed, failure), 'bad');
     return;
   }
   const dialog = open(title, testid, [body, error], submit, () => {

@@ -29,7 +29,7 @@ async function findWork({ job: name, firing, node }) {
   // A name with an asterisk also selects other jobs. The work of a chain is listed under its first job.
   const ofJob = (/** @type {RepairPlan} */ plan) =>
     workOn(
-      plan.work.filter((one) => chained(job) || one.job === split(name).name),
+      plan.work.filter((one) => chained(job) || one.job === split(job.name).name),
       host,
     );
   const plan = await load(false);
@@ -131,8 +131,8 @@ async function dismissAll(left, note) {
       await api.dismiss({ ...dismissal, note });
       left.delete(dismissal);
     } catch (error) {
-      if (error instanceof api.APIError && error.status === 401) {
-        throw error; // so that the page asks for a token
+      if (error instanceof api.APIError && (error.status === 401 || error instanceof api.UnknownResult)) {
+        throw error; // This is not a refusal of one dismissal.
       }
       refusals.push(`${jobOnHost(dismissal)} (${errorText(error)})`);
     }

@@ -5,7 +5,7 @@ import * as actions from './actions.js';
 import { confirmed, open } from '../widgets/dialog.js';
 import { embedded } from '../lib/text-direction.js';
 import { actionButton, h, isolated, redraw, setText } from '../lib/dom.js';
-import { count, when } from '../lib/format.js';
+import { count, listed, when } from '../lib/format.js';
 import { split } from '../api/qualified-names.js';
 import { selects, targetText } from '../lib/name-patterns.js';
 import { period } from '../lib/periods.js';
@@ -38,6 +38,10 @@ function silenceTitle({ node, until, ...target }) {
 /** The note and the author of a silence or a pause. @param {{note?: string|null, by?: string|null}} record */
 export const noteAndAuthor = ({ note, by }) =>
   [note && embedded(note.replace(/[^.?!]$/, '$&.')), by && `Set by ${embedded(by)}.`].filter(Boolean).join(' ');
+
+/** Says that the token does not cover what the user has entered. */
+export const beyondToken = () =>
+  `Enter a job or a pattern within the jobs that you may operate: ${listed(store.access?.jobs ?? [])}.`;
 
 /** Says what a new silence would cover. @param {string} match @param {string} node @param {Silence['labels']} [labels] */
 function coverage(match, node, labels) {
@@ -83,10 +87,12 @@ export function askSilence(name, node = store.entries.get(name)?.job.host ?? '')
   const from = h('input', { type: 'datetime-local', name: 'from', 'aria-label': 'Start of the silence' });
   const update = () => {
     const match = pattern.value.trim();
-    const isSame = (/** @type {Silence} */ other) => (other.match ?? '') === match && (other.node ?? '') === host.value;
+    const isSame = (/** @type {Silence} */ other) => targetText(other) === match && (other.node ?? '') === host.value;
     const replaced = !starts.value && store.silences.find(isSame);
     const replacement = replaced ? ` This replaces the silence until ${when(replaced.until, store.now())}.` : '';
-    setText(preview, coverage(match, host.value) + replacement);
+    const isAllowed = store.mayOperateOn(match);
+    setText(preview, isAllowed ? coverage(match, host.value) + replacement : beyondToken());
+    dialog.querySelector('[type=submit]')?.toggleAttribute('disabled', !isAllowed);
     [from.hidden, from.required] = [!starts.value, Boolean(starts.value)];
   };
 
@@ -137,7 +143,7 @@ function silenceItem(silence, end) {
     'li',
     {},
     h('span', {}, isolated(silenceTitle(silence), 'name'), h('div', { class: 'dim' }, noteAndAuthor(silence))),
-    actionButton('Unsilence', () => void end(silence), { class: 'operates' }),
+    store.mayOperateOn(silence.match) && actionButton('Unsilence', () => void end(silence)),
   );
 }
 

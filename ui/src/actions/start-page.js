@@ -2,12 +2,14 @@
 
 /** @import {Job} from '../api/types.js' */
 import { confirmStart } from './actions.js';
+import { explainFailure } from './results.js';
+import { split } from '../api/qualified-names.js';
 import { valuesOfRun, wereSet } from './earlier-values.js';
 import { ParameterFields } from './parameter-fields.js';
 import { jobAddress, runAddress, segments, startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated, redraw, replace, setText } from '../lib/dom.js';
-import { errorText, listed, shellWord } from '../lib/format.js';
+import { listed, shellWord } from '../lib/format.js';
 import { activeRuns } from '../health/job-health.js';
 import { ownerOf } from '../cluster/host-work.js';
 import { members } from '../cluster/members.js';
@@ -71,6 +73,11 @@ class StartPage extends HTMLElement {
   /** '' means this agent. */
   #node = '';
   #head = h('div');
+  #forbidden = h(
+    'p',
+    { class: 'remark', hidden: true },
+    'Starting this job needs a token with the scope "operate" for it.',
+  );
   #fields = h('div', { class: 'fields' });
   #nodes = h('fieldset');
   #error = h('p', { class: 'is-failed', role: 'alert' });
@@ -78,7 +85,7 @@ class StartPage extends HTMLElement {
   #preview = h('div', { class: 'preview' });
   #body = h(
     'div',
-    { class: 'halves operates' },
+    { class: 'halves' },
     h(
       'form',
       { oninput: () => this.#draw(), onsubmit: (/** @type {Event} */ event) => void this.#submit(event) },
@@ -93,13 +100,10 @@ class StartPage extends HTMLElement {
   #visit = 0;
 
   connectedCallback() {
-    this.append(
-      this.#head,
-      h('p', { class: 'remark cannot-operate' }, 'Starting a job needs a token with the scope "operate".'),
-      this.#body,
-    );
+    this.append(this.#head, this.#forbidden, this.#body);
     store.on('jobs', () => this.#draw());
     store.on('cluster', () => this.#draw());
+    store.on('access', () => this.#draw());
     document.addEventListener('route', () => void this.#begin());
   }
 
@@ -159,7 +163,8 @@ class StartPage extends HTMLElement {
         ),
     ]);
     const values = this.#values;
-    this.#body.hidden = !job || !values;
+    this.#body.hidden = !job || !values || !store.mayOperateOn(name);
+    this.#forbidden.hidden = !job || store.mayOperateOn(name);
     if (!job || !values) {
       return;
     }
@@ -171,7 +176,7 @@ class StartPage extends HTMLElement {
       ...values.options(parameters),
       '-wait',
       ...(name.startsWith('-') ? ['--'] : []),
-      name,
+      split(name).name,
     ];
     const script = [...parameters.map((p) => `${p.name}=${shellWord(values.value(p))}`), job.command].join('\n');
     redraw(this.#preview, [words, script], () => [
@@ -240,7 +245,9 @@ class StartPage extends HTMLElement {
     await store.touch(job.name);
     this.#send.disabled = false;
     const errors = results.flatMap((result, i) =>
-      result.status === 'rejected' ? `${nodes.length > 1 ? `${nodes[i]}: ` : ''}${errorText(result.reason)}` : [],
+      result.status === 'rejected'
+        ? `${nodes.length > 1 ? `${nodes[i]}: ` : ''}${explainFailure('Not started', result.reason)}`
+        : [],
     );
     const [first] = results;
     if (errors.length > 0 || first?.status !== 'fulfilled') {
@@ -248,7 +255,7 @@ class StartPage extends HTMLElement {
       replace(
         this.#error,
         isolated(
-          `${started.length > 0 ? `Started on ${listed(started)}. ` : ''}Not started: ${errors.join('; ') || 'no node is available'}`,
+          `${started.length > 0 ? `Started on ${listed(started)}. ` : ''}${errors.join('; ') || 'Not started: no node is available'}`,
         ),
       );
       return;

@@ -2,8 +2,9 @@
 // fetch, since EventSource can't send a token.
 
 /** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RepairWork, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
-import { allQualified, nameOn, qualified, split } from './qualified-names.js';
+import { allQualified, nameOn, presentName, qualified, split } from './qualified-names.js';
 import { labelPairs } from '../lib/name-patterns.js';
+import { period as between } from '../lib/periods.js';
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -35,6 +36,9 @@ export class FailedStart extends Error {
     this.code = code;
   }
 }
+
+/** An action may or may not have taken effect, because its response was lost or a server failed on the way. */
+export class UnknownResult extends APIError {}
 
 /** A proxy has redirected a request to its login page. */
 export class SignInError extends APIError {
@@ -68,6 +72,9 @@ export function setToken(value) {
 /** @param {string} node '' for this one */
 const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
 
+/** The parameter that repeats a further job of a round. @param {string} long */
+const together = (long) => `with=${encodeURIComponent(split(presentName(long)).name)}`;
+
 /** Translates the job in a query for records. @param {URLSearchParams} query */
 function recordQuery(query) {
   const { name, host } = split(query.get('name') ?? '');
@@ -85,12 +92,12 @@ const withJobOnNode = (item) => (item.job === undefined ? item : { ...item, job:
 /**
  * The path of a job, or of one of its resources. Browsers shorten paths that have the
  * segments . and .., so jobs of these names are named in the query.
- * @param {string} long the name, as in qualified-names.js
+ * @param {string} long the name, as in qualified-names.js. An open dialog may still have a former name
  * @param {string} [resource]
  * @param {string} [query]
  */
 function jobPath(long, resource = '', query = '') {
-  const { name, host } = split(long);
+  const { name, host } = split(presentName(long));
   const dots = name === '.' || name === '..';
   const path = `jobs/${dots ? '-' : encodeURIComponent(name)}${resource && `/${resource}`}`;
   const parameters = [dots && `name=${name}`, !query.startsWith('node=') && onNode(host), query]
@@ -204,18 +211,28 @@ async function get(path, signal) {
 }
 
 /**
- * Sends a POST without a timeout, because cancelling a job may take its killTimeout.
+ * Sends an action, without a timeout, because cancelling a job may take its killTimeout. Every error that is not
+ * a refusal is an UnknownResult.
  * @param {string} path
  * @param {object} [body]
+ * @param {number} [expected] as in request
+ * @returns {Promise<any>} the JSON of the response, or an empty object if it has no body
  */
-function post(path, body) {
+async function post(path, body, expected) {
   /** @type {RequestInit} */
   const init = { method: 'POST' };
   if (body) {
     init.body = JSON.stringify(body);
     init.headers = { 'Content-Type': 'application/json' };
   }
-  return request(path, init);
+  try {
+    const response = await request(path, init, expected);
+    return await readBody(response.text().then((text) => JSON.parse(text || '{}')));
+  } catch (error) {
+    const isUnknown =
+      error instanceof APIError && ([0, 500, 502, 504].includes(error.status) || error.code === 'unconfirmed');
+    throw isUnknown ? new UnknownResult(error.status, error.message) : error;
+  }
 }
 
 /** @returns {Promise<string>} */
@@ -251,13 +268,22 @@ export const definition = (name) => get(jobPath(name, 'definition'));
 export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
-/** @param {string} text @param {AbortSignal} signal @returns {Promise<SearchResult>} */
-export async function search(text, signal) {
-  const result = await get(`output?text=${encodeURIComponent(text)}&coverage=true`, signal);
+/** @param {string} text @returns {Promise<SearchResult>} */
+export async function search(text) {
+  const result = await get(`output?text=${encodeURIComponent(text)}&coverage=true`);
   return { ...result, found: result.found.map(withJobOnNode) };
 }
-/** @returns {Promise<Calendar>} */
-export const calendar = () => get('calendar.ics');
+/**
+ * The firings in a period, which includes its start but not its end.
+ * @param {number} from in milliseconds
+ * @param {number} to
+ * @returns {Promise<Calendar>}
+ */
+export const calendar = (from, to, match = '*') =>
+  get(`calendar.ics?${new URLSearchParams({ ...between(from - 1, to - 1), match })}`);
+/** The calendar as a file. */
+export const calendarFile = async () =>
+  (await request('calendar.ics', { headers: { Accept: 'text/calendar' } })).blob();
 /** @param {string} query @returns {Promise<SchedulePreview>} */
 export const preview = (query) => get(`schedule/next?${query}`);
 /** @param {string} name @returns {Promise<Why>} */
@@ -308,9 +334,9 @@ export async function notReady() {
  * @returns {Promise<Start>}
  */
 async function postAction(path, body) {
-  const answer = await readBody((await post(path, body)).json());
+  const answer = await post(path, body);
   if (answer.state === 'failed') {
-    throw new FailedStart(answer);
+    throw answer.code === 'unsettled' ? new UnknownResult(503, answer.reason) : new FailedStart(answer);
   }
   return answer;
 }
@@ -320,6 +346,8 @@ export const start = (name, node, parameters) =>
   postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
 /** @param {string} name */
 export const cancel = (name) => post(jobPath(name, 'cancel'));
+/** @param {string} name @returns {Promise<string[]>} the node of each run that now counts as lost */
+export const giveUp = (name) => post(jobPath(name, 'lost/cancel'));
 /** @param {string} name */
 export const cancelRetries = (name) => post(jobPath(name, 'retries/cancel'));
 /** @param {string} name @param {{run_id: string, node: string}} run */
@@ -342,7 +370,7 @@ export const startChain = (name, parameters) => postAction(jobPath(name, 'chain/
  *   others: more jobs of the round to repeat; fingerprint: of the step that the user has seen
  */
 export function startFiring(name, firing, parameters, { again = false, node = '', others = [], fingerprint = '' }) {
-  const query = [onNode(node), `again=${again}`, ...others.map((other) => `with=${encodeURIComponent(other)}`)];
+  const query = [onNode(node), `again=${again}`, ...others.map(together)];
   query.push(fingerprint && `if_unchanged=${fingerprint}`);
   const resource = `firings/${encodeURIComponent(firing)}/start`;
   return postAction(jobPath(name, resource, query.filter(Boolean).join('&')), { parameters });
@@ -350,16 +378,16 @@ export function startFiring(name, firing, parameters, { again = false, node = ''
 /** @param {URLSearchParams} query @returns {Promise<RepairPlan>} */
 export const repairPlan = (query) => get(`repair?${query}`);
 /** Starts the first firing of some work that is ready. @param {RepairWork} work */
-export function repair({ steps: [name, ...others] = [], host = '', firings: [{ firing, fingerprint }] = [] }) {
-  const query = [
-    onNode(host),
-    `if_unchanged=${fingerprint}`,
-    ...others.map((other) => `with=${encodeURIComponent(other)}`),
-  ];
+export function repair({ steps = [], host = '', firings: [{ firing, fingerprint }] = [] }) {
+  const [name, ...others] = steps.map((step) => nameOn(step, host));
+  const query = [onNode(host), `if_unchanged=${fingerprint}`, ...others.map(together)];
   return postAction(jobPath(name, `firings/${encodeURIComponent(firing)}/repair`, query.filter(Boolean).join('&')));
 }
 /** @param {Dismissal} dismissal one from a plan, with a note */
-export const dismiss = (dismissal) => post(jobPath(dismissal.job, 'dismiss', onNode(dismissal.host ?? '')), dismissal);
+export function dismiss(dismissal) {
+  const name = nameOn(dismissal.job, dismissal.host);
+  return post(jobPath(name, 'dismiss', onNode(dismissal.host ?? '')), { ...dismissal, job: split(name).name });
+}
 /** @param {string} name @param {DecisionRequest} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 
@@ -368,14 +396,14 @@ export const decide = (name, approval) => post(jobPath(name, 'decision'), approv
  * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @returns {Promise<ClusterPause>}
  */
-export const resume = async (which) => readBody((await post(pausePath(which, 'resume'))).json());
+export const resume = (which) => post(pausePath(which, 'resume'));
 /**
  * Pauses a job, or all whose names match a pattern, on all nodes.
  * @param {{job?: string, match?: string, labels?: Record<string, string>}} which
  * @param {{until: string, note?: string}} body
  * @returns {Promise<ClusterPause>}
  */
-export const pause = async (which, body) => readBody((await post(pausePath(which, 'pause'), body)).json());
+export const pause = (which, body) => post(pausePath(which, 'pause'), body);
 
 /**
  * Pauses a job on its host alone.
@@ -384,7 +412,7 @@ export const pause = async (which, body) => readBody((await post(pausePath(which
  * @returns {Promise<ClusterPause>}
  */
 export const pauseOnHost = async (name, body) => ({
-  pause: await readBody((await post(jobPath(name, 'pause'), body)).json()),
+  pause: await post(jobPath(name, 'pause'), body),
   unreached: [],
 });
 /** @param {string} name @returns {Promise<ClusterPause>} */
@@ -403,25 +431,21 @@ const pausePath = ({ job: name, match = '', labels }, action) => {
 /** @returns {Promise<PlannedPeriod[]>} */
 export const planned = () => get('planned');
 /** @param {PlannedPeriod} period @returns {Promise<PlannedResult>} */
-export const plan = async (period) => readBody((await post('planned', period)).json());
+export const plan = (period) => post('planned', period);
 /** @param {PlannedPeriod} period @returns {Promise<PlannedResult>} */
-export const withdraw = async (period) => readBody((await post('planned/withdraw', period)).json());
+export const withdraw = (period) => post('planned/withdraw', period);
 
 /** @returns {Promise<Silence[]>} */
 export const silences = () => get('silences');
 /** @returns {Promise<RemovedRun[]>} */
 export const removedRuns = () => get('removed-runs');
 /** @param {SilenceRequest} body @returns {Promise<SilenceResult>} */
-export const silence = async (body) => readBody((await post('silence', body)).json());
+export const silence = (body) => post('silence', body);
 /** @param {Silence} ended @returns {Promise<SilenceResult>} */
-export const unsilence = async ({ match, labels, node }) =>
-  readBody((await post('unsilence', { match, labels, node })).json());
+export const unsilence = ({ match, labels, node }) => post('unsilence', { match, labels, node });
 
 /** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
-export async function reload() {
-  const response = await request('reload', { method: 'POST' }, 422);
-  return readBody(response.json());
-}
+export const reload = () => post('reload', undefined, 422);
 
 /** @typedef {{id: string, name: string, data: string}} Message */
 

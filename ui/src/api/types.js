@@ -40,7 +40,7 @@
 /**
  * @typedef {object} ErrorBody
  * @property {string} error
- * @property {"ran"|"may_have_run"|"ask_voter"|"local_only"|"changed"} [code]
+ * @property {"ran"|"may_have_run"|"ask_voter"|"local_only"|"changed"|"unconfirmed"} [code]
  */
 
 /**
@@ -680,6 +680,7 @@
  * @property {boolean} enabled
  * @property {string} schedule
  * @property {string} command
+ * @property {Array<string>} [former_names]
  * @property {string} [description]
  * @property {Labels} [labels]
  * @property {boolean} captureStdout
@@ -1158,6 +1159,7 @@
  * @property {string} [name]
  * @property {"read"|"approve"|"operate"|"admin"} scope
  * @property {boolean} [limited]
+ * @property {Array<string>} [jobs]
  * @property {boolean} [proxy]
  */
 

@@ -76,7 +76,7 @@ class ChainPage extends HTMLElement {
           // This button comes first, so that it never takes the place of one that disappears.
           actionButton('Run the chain', () => perform(newRound(chain.name)), {
             id: 'run-chain',
-            class: 'operates',
+            hidden: !chain.steps.every(({ name }) => store.mayOperateOn(name)),
           }),
           ...mainButtons(chain),
           chain.firing !== chain.rounds[0] && h('a', { href: chainAddress(chain.name) }, 'Show the newest round'),

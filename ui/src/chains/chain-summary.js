@@ -5,7 +5,7 @@
 import { chains } from './chains.js';
 import { healths, isBlocked, isSilenced, problemsOf } from '../health/job-health.js';
 import { sentence } from '../health/status-text.js';
-import { when } from '../lib/format.js';
+import { listed, when } from '../lib/format.js';
 
 /**
  * @typedef {object} ChainSummary
@@ -74,5 +74,6 @@ export function chainSentence({ steps, lead }, now) {
     const end = Math.max(...steps.map(({ job }) => Date.parse(job.last_run?.finished_at ?? '') || 0));
     return `Done at ${when(end, now)}.`;
   }
-  return `${lead.job.name}: ${sentence(lead.job, now)}`;
+  const others = steps.filter((step) => step !== lead && needsAction(step)).map(({ job }) => job.name);
+  return `${lead.job.name}: ${sentence(lead.job, now)}${others.length > 0 ? ` Also check ${listed(others)}.` : ''}`;
 }

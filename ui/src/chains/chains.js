@@ -143,12 +143,19 @@ export function roundWords({ name: first, dag, firing, steps }, now) {
     ];
   }
   const place = `step ${steps.indexOf(step) + 1} of ${steps.length}`;
-  const pending = downstream(steps, step.name)
-    .filter(({ state }) => state === 'blocked' || state === 'waiting')
-    .map((one) => one.name);
+  const causes = stopped(step) ? steps.filter(stopped) : [step];
+  const later = new Set(causes.flatMap((cause) => downstream(steps, cause.name)));
+  const pending = [...later].filter(({ state }) => state === 'blocked' || state === 'waiting').map((one) => one.name);
   const rest = pending.length > 0 ? ` Not started: ${listed(pending)}.` : '';
   if (needsApproval(step)) {
     return [`${name} needs approval at ${place}`, `Approve or reject ${step.name}.${rest}`];
+  }
+  if (causes.length > 1) {
+    const names = listed(causes.map((cause) => cause.name));
+    return [
+      `${name} stopped at ${causes.length} of its ${steps.length} steps`,
+      `These steps need attention: ${names}.${rest}`,
+    ];
   }
   const what =
     step.state === 'failed' && step.run

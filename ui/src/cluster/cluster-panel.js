@@ -6,14 +6,14 @@ import { conflictWords } from '../shell/alert-bar.js';
 import { button, h, isolated, labelledTable, redraw, replace, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
-import { remaining, role, roleOf, standbys, statuses } from './members.js';
+import { isStopping, remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
 import { withoutCluster } from './no-cluster.js';
-import { hasBanner, heldUp, isMissing, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
+import { effectOf, hasBanner, isMissing, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
 import { askSilence } from '../actions/silences.js';
 import { jobsLink, WorkTable } from './work-table.js';
 import { store } from '../state/store.js';
-import { agreement, foldedJobs } from '../health/summary.js';
+import { agreement, allJobs, foldedJobs } from '../health/summary.js';
 
 // A graph with more nodes is unreadable.
 const maxDrawn = 12;
@@ -179,8 +179,7 @@ function headline(cluster, missing) {
 /** One notice for several missing nodes, which unfolds the notice of each. @param {OpenProblem[]} problems */
 function missingRemark(problems) {
   const names = problems.map(({ node = '' }) => node);
-  const jobs = [...new Set(problems.flatMap((problem) => problem.jobs ?? []))];
-  const text = `${format.listed(names)} are not responding.${jobs.length > 0 ? heldUp(jobs) : ''}`;
+  const text = `${format.listed(names)} are not responding.${effectOf(problems, allJobs())}`;
   return h(
     'details',
     { class: problems.every(({ silenced }) => silenced) ? 'remark' : 'remark bad', 'data-testid': 'missing-nodes' },
@@ -190,7 +189,8 @@ function missingRemark(problems) {
 }
 
 /** @param {OpenProblem} problem */
-function problemRemark({ code, node, cause, jobs, repair, silenced }) {
+function problemRemark(problem) {
+  const { code, node, cause, repair, silenced } = problem;
   const warning = isWarning({ code });
   const place = node ? jobsLink(node) : 'Cluster';
   return h(
@@ -198,13 +198,14 @@ function problemRemark({ code, node, cause, jobs, repair, silenced }) {
     { class: silenced || warning ? 'remark' : 'remark bad' },
     h('strong', {}, node === store.node ? 'On this node' : place),
     silenced ? ' (silenced): ' : ': ',
-    isolated(cause.replace(/[^.?]$/, '$&.') + (warning ? '' : heldUp(jobs))),
+    isolated(cause.replace(/[^.?]$/, '$&.') + (warning ? '' : effectOf([problem], allJobs()))),
     repair && h('p', { class: 'dim' }, isolated(repair)),
     node &&
       !silenced &&
+      store.mayOperateOn() &&
       h(
         'p',
-        { class: 'operates' },
+        {},
         button('Silence', () => askSilence('', node), { class: 'small' }),
       ),
   );
@@ -373,7 +374,7 @@ function peerRow(peer, cluster, owned, skews, certs) {
       peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict
         ? h('span', { class: 'chip' }, 'leader')
         : null,
-      peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null,
+      isStopping(peer, cluster) ? h('span', { class: 'chip is-warning' }, 'stopping') : null,
       peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk failing') : null,
     ),
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),

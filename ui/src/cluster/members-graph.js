@@ -109,9 +109,7 @@ function drawMember(member, [x, y], cluster) {
     self ? 'this node' : member.status,
     member.leader && cluster.elect_leader ? 'leader' : '',
     standbys(cluster, 0).find(({ name }) => name === member.name)?.label ?? (member.stopping ? 'stopping' : ''),
-  ]
-    .filter(Boolean)
-    .join(' · ');
+  ].filter(Boolean);
   return svg(
     'g',
     {
@@ -129,7 +127,10 @@ function drawMember(member, [x, y], cluster) {
       member.leader && cluster.elect_leader ? '★' : glyph,
     ),
     svg('text', { class: 'name', x: tx, y: ty, 'text-anchor': anchor }, cut(member.name, 18)),
-    svg('text', { class: 'marks', x: tx, y: ty + 14, 'text-anchor': anchor }, marks),
+    // Beside a circle, there is room for only one mark in a line.
+    ...(side === 0 ? [marks.join(' · ')] : marks).map((text, i) =>
+      svg('text', { class: 'marks', x: tx, y: ty + 14 * (i + 1), 'text-anchor': anchor }, text),
+    ),
   );
 }
 

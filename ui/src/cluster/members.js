@@ -39,6 +39,17 @@ export const statuses = {
 const fresh = (status) => status === 'agreed' || status === 'syncing' || status === 'drifted' || status === 'conflict';
 
 /**
+ * Whether a peer is waiting for its runs to end. A node also announces that it is stopping while it has no vote, and
+ * its last announcement remains after it has stopped.
+ * @param {Peer} peer
+ * @param {Cluster} cluster
+ */
+export const isStopping = ({ stopping, status, node_name: name }, cluster) =>
+  stopping === true &&
+  status !== 'unreachable' &&
+  !standbys(cluster, 0).some((one) => one.name === name && one.label === 'no vote');
+
+/**
  * This node first, then its peers; addresses that lead back to it are left out.
  * @param {Cluster} cluster
  * @returns {Member[]}
@@ -68,7 +79,7 @@ export function members(cluster) {
         name,
         host: peer.host,
         status: peer.status,
-        stopping: peer.stopping ?? false,
+        stopping: isStopping(peer, cluster),
         instance: peer.instance_id ?? '',
         peer,
         leader: peer.node_name !== null && peer.node_name === leader && !leads,

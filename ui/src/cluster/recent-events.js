@@ -9,6 +9,8 @@ import { store } from '../state/store.js';
 import { targetText } from '../lib/name-patterns.js';
 
 const limit = 100;
+// An event does not say whether the node is stopping, is waiting for its vote or has a wrong clock.
+const standsBack = 'takes no new Leader jobs';
 
 /**
  * Describes an event as CSS class, node and text.
@@ -35,10 +37,11 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     return [look, node, text];
   }
   if (kind === 'member' && member && member.status !== 'unknown') {
+    const isStandingBack = member.stopping && member.status !== 'unreachable';
     return [
       statuses[member.status]?.kind ?? '',
       member.node_name ?? member.host,
-      `${member.stopping ? 'was asked to stop, and ' : ''}${statuses[member.status]?.words ?? member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
+      `${isStandingBack ? `${standsBack}, and ` : ''}${statuses[member.status]?.words ?? member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
     ];
   }
   if (kind === 'reload' && reload) {
@@ -62,7 +65,7 @@ function roleWords(role) {
     return ['is-failed', role.conflict ? 'has a conflict with another node' : 'has no quorum'];
   }
   if (role.stopping) {
-    return ['is-warning', 'is stopping'];
+    return ['is-warning', standsBack];
   }
   if (role.is_leader) {
     return ['is-running', 'is the leader'];
@@ -101,6 +104,7 @@ class RecentEvents extends HTMLElement {
               'tbody',
               {},
               ...rows
+                .sort((a, b) => Date.parse(a.event.at) - Date.parse(b.event.at))
                 .slice(-limit)
                 .reverse()
                 .map(({ event, said: [look, who, what] }) =>

@@ -128,6 +128,12 @@ export function missingHost(job) {
 /** Whether a job is stopped on all of its hosts. @param {{health?: JobHealth}} job */
 export const runsNowhere = (job) => condition(job, 'stopped') !== undefined && !job.health?.runs_on;
 
+/** Whether the firings of a job are skipped until its run on a node that is not responding has ended. @param {Job} job */
+export const skipsFirings = (job) =>
+  job.concurrencyPolicy === 'Forbid' &&
+  job.waits_for !== undefined &&
+  Boolean(job.running_on?.some((run) => run.unreachable));
+
 /**
  * The ID of the run that a job's page shows: the active one, the cause of its problem, or the newest run or poll.
  * @param {Job} job

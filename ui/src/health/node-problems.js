@@ -1,6 +1,6 @@
 // Describes the problems that the agent reports for the nodes and the cluster. Everything is pure.
 
-/** @import {Cluster, OpenProblem, Peer} from '../api/types.js' */
+/** @import {Cluster, Job, OpenProblem, Peer} from '../api/types.js' */
 import { listed } from '../lib/format.js';
 import { standbys, statuses } from '../cluster/members.js';
 
@@ -43,22 +43,38 @@ export const isWarning = ({ code }) =>
   ['fails-on-host', 'unstable-network', 'dates-end', 'token-expires'].includes(code);
 
 /** @param {string[]} [jobs] */
-export const heldUp = (jobs) => (jobs ? ` This blocks ${listed(jobs)}.` : '');
+export const heldUp = (jobs) => (jobs?.length ? ` This blocks ${listed(jobs)}.` : '');
+
+/**
+ * Says which jobs the problems of some nodes affect. A job that still runs on other nodes is not blocked.
+ * @param {OpenProblem[]} problems
+ * @param {Job[]} all
+ */
+export function effectOf(problems, all) {
+  const jobs = [...new Set(problems.flatMap((problem) => problem.jobs ?? []))];
+  const nodes = problems.filter(isMissing).map(({ node }) => node);
+  const continuing = all.filter((job) => job.clusterPolicy === 'EveryNode' && !job.host && job.health?.runs_on);
+  const partly = jobs.filter((name) => nodes.length > 0 && continuing.some((job) => job.name === name));
+  const waiting = all.filter((job) => job.waits_for?.some((node) => nodes.includes(node))).map(({ name }) => name);
+  const blocked = [...new Set([...waiting, ...jobs.filter((name) => !partly.includes(name))])];
+  return heldUp(blocked) + (partly.length > 0 ? ` Only the other nodes run ${listed(partly)}.` : '');
+}
 
 /**
  * One entry for each node with a problem that has no banner, with unreachable nodes first. The entry for the
  * cluster as a whole has the name ''.
  * @param {Cluster|null} cluster
  * @param {OpenProblem[]} problems
+ * @param {() => Job[]} [allJobs]
  * @returns {TroubledNode[]}
  */
-export function troubledNodes(cluster, problems) {
+export function troubledNodes(cluster, problems, allJobs = () => []) {
   /** @type {Map<string, TroubledNode>} */
   const nodes = new Map();
   const missing = problems.filter(isMissing);
   const faults = problems.filter((problem) => !isWarning(problem));
   for (const problem of [...missing, ...faults, ...problems]) {
-    const { node: name = '', cause, jobs } = problem;
+    const { node: name = '', cause } = problem;
     if (nodes.has(name) || hasBanner(problem, cluster)) {
       continue;
     }
@@ -67,7 +83,7 @@ export function troubledNodes(cluster, problems) {
       ? [statuses[peer?.status ?? 'unreachable'].words, peer?.last_error ?? '']
       : ['has a problem', cause];
     const warning = isWarning(problem);
-    const text = `The ${name ? 'node' : 'cluster'} ${state}.${warning ? '' : heldUp(jobs)}`;
+    const text = `The ${name ? 'node' : 'cluster'} ${state}.${warning ? '' : effectOf([problem], allJobs())}`;
     nodes.set(name, { name, text, detail, warning });
   }
   return [...nodes.values()];

@@ -22,7 +22,11 @@ const job = (health, more) => ({
 const cases = [
   ['Will not run.', 'failed', { kind: 'stopped', code: 'no-node' }],
   ['Will not run on web2.', 'failed', { kind: 'stopped', code: 'not-ready', node: 'web2' }, ['web1']],
-  ['A run was interrupted on web2.', 'failed', { kind: 'failing', code: 'interrupted', node: 'web2', run_id: 'x' }],
+  [
+    'A run may still be in progress on web2.',
+    'failed',
+    { kind: 'failing', code: 'interrupted', node: 'web2', run_id: 'x' },
+  ],
   ['A firing has no record.', 'overdue', { kind: 'overdue', code: 'unaccounted' }],
   ['Overdue.', 'overdue', { kind: 'overdue', code: 'no-success' }],
   ['Overdue on web2.', 'overdue', { kind: 'overdue', code: 'of-a-later-version', node: 'web2' }],
@@ -107,6 +111,15 @@ test('a lease has no peers, but its nodes have problems', () => {
     nodes.map(({ name, text }) => `${name}: ${text}`),
     ['web2: The node is not responding. This blocks a.', 'web1: The node has a problem.'],
   );
+});
+
+test('a missing node blocks the jobs that wait for its runs, but not those that run elsewhere', () => {
+  const jobs = [
+    { name: 'rotate', clusterPolicy: 'EveryNode', health: { runs_on: ['b'] } },
+    { name: 'backup', clusterPolicy: 'Leader', waits_for: ['a'] },
+  ];
+  const [{ text }] = troubledNodes(null, [{ code: 'member-missing', node: 'a', jobs: ['rotate'] }], () => jobs);
+  assert.equal(text, 'The node is not responding. This blocks backup. Only the other nodes run rotate.');
 });
 
 test('a host whose jobs succeed elsewhere is only a warning, and hides no fault of that host', () => {

@@ -127,7 +127,7 @@ function problemWithoutRecord(job) {
 
 /** Problems in words, by code or else by kind. @type {Record<string, string>} */
 const problemWords = {
-  interrupted: 'A run was interrupted',
+  interrupted: 'A run may still be in progress',
   lost: 'A run was lost',
   unaccounted: 'A firing has no record',
   stopped: 'Will not run',

@@ -27,14 +27,17 @@ export function unsilencedTroubles() {
   return store.problems.filter(({ silenced }) => !silenced || lacksMajority);
 }
 
+export const allJobs = () => store.list().map(({ job }) => job);
+
 /** The nodes that need attention. */
-export const nodesToCheck = () => troubledNodes(store.cluster, unsilencedTroubles());
+export const nodesToCheck = () => troubledNodes(store.cluster, unsilencedTroubles(), allJobs);
 
 /** The nodes with silenced problems. */
 export const silencedNodes = () =>
   troubledNodes(
     store.cluster,
     store.problems.filter(({ silenced }) => silenced),
+    allJobs,
   );
 
 /** Why the data is out of date, or ''. */
@@ -119,6 +122,16 @@ export function pauses() {
 export const pausedWords = ({ match, job, where = '', jobs }) =>
   job ? job + where : match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`;
 
+/** Counts the nodes and the jobs that need attention. The words are '' if there are none. */
+export function attention() {
+  const names = new Set(nodesToCheck().flatMap(({ name }) => name || []));
+  const nodes = names.size;
+  // A missing host counts once, however many jobs it has.
+  const jobs = foldedJobs().filter((entry) => needsAttention(entry) && !names.has(missingHost(entry.job) ?? '')).length;
+  const words = [nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ');
+  return { words, total: nodes + jobs };
+}
+
 /** The overall status in a few words. */
 export function headline() {
   if (!store.loaded) {
@@ -127,12 +140,9 @@ export function headline() {
   if (staleness()) {
     return 'This data is out of date';
   }
-  const names = new Set(nodesToCheck().flatMap(({ name }) => name || []));
-  const nodes = names.size;
-  // A missing host counts once, however many jobs it has.
-  const jobs = foldedJobs().filter((entry) => needsAttention(entry) && !names.has(missingHost(entry.job) ?? '')).length;
-  if (jobs + nodes > 0) {
-    return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} attention`;
+  const { words, total } = attention();
+  if (total > 0) {
+    return `${words} need${total === 1 ? 's' : ''} attention`;
   }
   if (!store.problemsKnown) {
     return store.problemsKnown === undefined ? 'Loading …' : 'The list of problems could not be loaded';

@@ -89,8 +89,8 @@ export class JobList extends HTMLElement {
   #openGroups = new Set();
   /** The chains that the user has opened or closed, by their first job. @type {Map<string, boolean>} */
   #chosenChains = new Map();
-  /** The jobs that pass the filters and have failures or missed firings. @type {Entry[]} */
-  #undone = [];
+  /** The jobs that pass the filters, including the steps of chains and the hosts of groups. All buttons act on these. @type {Entry[]} */
+  #selected = [];
   #moved = -Infinity;
   #due = false;
   #drawing = false;
@@ -123,12 +123,11 @@ export class JobList extends HTMLElement {
     ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)),
   );
   #tail = button('Tail', () => openTail(this.#failing()), {
-    title: 'Follow the output of failing jobs',
+    title: 'Follow the output of the failing jobs in the list',
     'data-testid': 'tail-button',
   });
   #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
-    class: 'operates',
-    title: 'Start or cancel failing jobs one by one',
+    title: 'Start or cancel the failing jobs in the list, one by one',
     'data-testid': 'mitigate-button',
   });
   #repair = button('Repair …', () => openOnce(() => openPlan(this.#selection())), {
@@ -184,6 +183,7 @@ export class JobList extends HTMLElement {
     store.on('jobs', (changed) => this.#changed(changed));
     store.on('cluster', () => this.#changed(performance.now() - this.#moved > reorderDelay ? null : new Set()));
     store.on('link', () => this.#summary());
+    store.on('access', () => this.#summary());
     store.on('tick', () => this.#tick());
     addEventListener('popstate', () => this.#read());
     this.#read();
@@ -241,10 +241,11 @@ export class JobList extends HTMLElement {
   }
 
   #failing() {
-    return store
-      .list()
-      .filter((entry) => entry.failing)
-      .map((entry) => entry.job.name);
+    return this.#selected.filter((entry) => entry.failing).map((entry) => entry.job.name);
+  }
+
+  #undone() {
+    return this.#selected.map(({ job }) => job).filter((job) => undoneOf(job).length > 0);
   }
 
   /** Translates the filters for a repair. The agent knows neither the search nor the states, so these need names. */
@@ -253,7 +254,7 @@ export class JobList extends HTMLElement {
     if (text.trim() === '' && show === 'all' && node === '') {
       return { label };
     }
-    const jobs = this.#undone.map(({ job }) => job);
+    const jobs = this.#undone();
     // The option -node excludes the jobs that one node runs for the cluster.
     const arePerHost = jobs.every((job) => job.host || store.everywhere(job));
     return { jobs: [...new Set(jobs.map(({ name }) => split(name).name))], label, node: arePerHost ? node : '' };
@@ -339,19 +340,25 @@ export class JobList extends HTMLElement {
     return folds && entry.job.crontab && !entry.paused && !entry.group ? 'crontabs' : 'other';
   }
 
-  /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Listed[]} */
-  #matching() {
-    const { text, show, node, label, sort } = this.query;
+  /** Returns the test of all filters, with one of the states. @param {string} show */
+  #filterFor(show) {
+    const { text, node, label } = this.query;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
     const [, inState] = shows[show];
-    const selects = (/** @type {Entry} */ entry) =>
-      inState(entry) && hasLabel(entry.job, label) && words.every((word) => entry.text.includes(word));
+    return (/** @type {Entry} */ entry) =>
+      inState(entry) &&
+      hasLabel(entry.job, label) &&
+      words.every((word) => entry.text.includes(word)) &&
+      (!node || isOn(entry, node));
+  }
+
+  /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Listed[]} */
+  #matching() {
+    const { show, node, sort } = this.query;
+    const selects = this.#filterFor(show);
     const entries = store.list().filter(selects);
     if (node) {
-      return sorted(
-        entries.filter((entry) => isOn(entry, node)),
-        sort,
-      );
+      return sorted(entries, sort);
     }
     // The jobs of hosts that are not responding are listed under these hosts.
     const isStranded = (/** @type {Entry} */ entry) => this.#group(entry) === 'stranded';
@@ -370,9 +377,7 @@ export class JobList extends HTMLElement {
     const tall = pixels('--tall');
 
     const matching = this.#matching();
-    this.#undone = matching
-      .flatMap((entry) => entry.chain?.steps ?? entry.members ?? entry)
-      .filter(({ job }) => undoneOf(job).length > 0);
+    this.#selected = matching.flatMap((entry) => entry.chain?.steps ?? entry.members ?? entry);
     const stranded = matching.filter((entry) => this.#group(entry) === 'stranded');
     let items = this.#nodeItems('problems', tall, low);
     for (const [group, heading] of groups) {
@@ -560,9 +565,11 @@ export class JobList extends HTMLElement {
         .filter(Boolean)
         .join(' '),
     );
-    Object.entries(shows).forEach(([show, [label, fits]], i) => {
+    Object.entries(shows).forEach(([show, [label]], i) => {
       const b = /** @type {HTMLElement} */ (this.#shows[i]);
-      const n = foldGroups(store.list().filter(fits), store.groups, fits).length;
+      const fits = this.#filterFor(show);
+      const entries = store.list().filter(fits);
+      const n = (this.query.node ? entries : foldGroups(entries, store.groups, fits)).length;
       setText(b, `${label} ${n.toLocaleString('en')}`);
       b.classList.toggle('none', n === 0);
       setAttribute(b, 'aria-pressed', show === this.query.show);
@@ -582,8 +589,10 @@ export class JobList extends HTMLElement {
     this.#node.hidden = names.length < 2;
     this.#node.value = this.query.node;
     this.#drawLabels();
-    this.#repair.hidden = this.#undone.length === 0;
-    this.#tail.hidden = this.#mitigate.hidden = !list.some((entry) => entry.failing);
+    const failing = this.#failing();
+    this.#repair.hidden = this.#undone().length === 0;
+    this.#tail.hidden = failing.length === 0;
+    this.#mitigate.hidden = !failing.some((name) => store.mayOperateOn(name));
   }
 
   /** Offers the labels of all jobs. The URL can also name a label that no job has. */

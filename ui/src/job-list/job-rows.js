@@ -12,7 +12,7 @@ import { chainAddress, jobAddress } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import { coarse, count, listed, when } from '../lib/format.js';
-import { isBlocked, pauseOf, runsNowhere } from '../health/job-health.js';
+import { isBlocked, pauseOf, runsNowhere, skipsFirings } from '../health/job-health.js';
 import { split } from '../api/qualified-names.js';
 import { detail, scheduleText, sentence, zoneOf } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
@@ -56,6 +56,9 @@ function next({ job, nextAt }, now) {
   }
   if (job.host_away) {
     return ['', 'host is away'];
+  }
+  if (skipsFirings(job)) {
+    return ['', 'blocked'];
   }
   if (nextAt === null) {
     return ['', job.after || job.schedule === 'manual' || job.schedule === '@reboot' ? '' : 'never'];

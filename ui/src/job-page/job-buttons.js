@@ -87,9 +87,11 @@ export class JobButtons {
     this.#main.dataset['testid'] = `${main?.kind ?? 'no'}-button`;
     const kind = main?.kind === 'repair' ? main.otherwise.kind : main?.kind;
     this.#main.disabled = !main || (kind !== 'decide' && kind !== 'retry' && !canRun);
+    this.element.classList.toggle('not-covered', !store.mayOperateOn(job.name));
     this.#reject.hidden = !reject;
-    this.#pause.hidden = reject !== undefined;
-    this.#pauseItem.hidden = !reject;
+    const mayChangePause = !paused || actions.mayResume(job);
+    this.#pause.hidden = reject !== undefined || !mayChangePause;
+    this.#pauseItem.hidden = !reject || !mayChangePause;
     for (const pause of [this.#pause, this.#pauseItem]) {
       setText(pause, paused ? 'Resume' : 'Pause');
       pause.disabled = !job.enabled && !paused;

@@ -67,7 +67,11 @@ class JobHistory extends HTMLElement {
     query.delete('span');
     Object.entries(recordsOf(this.#job)).forEach(([name, value]) => query.set(name, value));
     const page = await api.history(query);
-    return { rows: page.runs.map(recordCells), next: page.next_cursor, note: pageNote(page, query) };
+    return {
+      rows: page.runs.map((record) => recordCells(record, this.#job)),
+      next: page.next_cursor,
+      note: pageNote(page, query),
+    };
   }
 
   #drawPlot() {

@@ -249,6 +249,7 @@ export class JobPage extends HTMLElement {
     if (readable) {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
+      setAttribute(view, 'search', this.run ? segments()[4] : undefined);
       view.setAttribute('job', this.job);
     }
     this.#recent.update(there ? this.job : '');
@@ -528,6 +529,7 @@ function jobFacts(entry, route) {
       .filter(Boolean)
       .join('; ');
   for (const [name, value] of Object.entries({
+    Formerly: job.former_names?.map((former) => split(former).name).join(', '),
     Host: job.host,
     Splay: splay,
     Waiting: owed,
@@ -635,6 +637,12 @@ function runItem(job, run, shown, ...length) {
   );
 }
 
+/** Each repeat of a firing counts its attempts from 1. @param {Any} run @param {Any[]} earlier runs of the firing */
+function attemptName({ attempt = 1 }, earlier) {
+  const repeats = [...earlier, { attempt }].slice(1).filter((run) => (run.attempt ?? 1) === 1).length;
+  return repeats === 0 ? `Attempt ${attempt}` : `Repeat ${repeats}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
+}
+
 /**
  * The attempts of one firing; nothing if there was only one.
  * @param {string} job
@@ -649,12 +657,12 @@ function attempts(job, records, shown, retry, now) {
     return [];
   }
   return [
-    ...all.map((run) =>
+    ...all.map((run, i) =>
       h(
         'a',
         { href: runAddress(job, run.run_id), 'aria-current': run.run_id === shown?.run_id },
         mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'),
-        ` Attempt ${run.attempt ?? 1}`,
+        ` ${attemptName(run, all.slice(0, i))}`,
         h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')),
       ),
     ),

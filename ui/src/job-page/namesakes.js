@@ -1,7 +1,7 @@
 // The jobs that several hosts have under one name.
 
 /** @import {Entry} from '../state/store.js' */
-import { nameOn, split } from '../api/qualified-names.js';
+import { nameOn } from '../api/qualified-names.js';
 import { detail, sentence } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
 import { hasProblem } from '../health/summary.js';
@@ -22,7 +22,9 @@ const maxRows = 50;
  * @returns {Namesake[]}
  */
 export function namesakes(name) {
-  const listed = store.list().flatMap(({ job }) => (job.host && split(job.name).name === name ? job.host : []));
+  const isPresent = (/** @type {Entry} */ { job }) => job.name === nameOn(name, job.host);
+  const ofHosts = store.list().filter((entry) => entry.job.host && isPresent(entry));
+  const listed = ofHosts.flatMap(({ job }) => job.host ?? []);
   const hosts = new Set([...listed, ...(store.groups.get(name)?.hosts ?? [])]);
   const isTroubled = (/** @type {Namesake} */ { entry }) => Number(entry !== undefined && hasProblem(entry));
   return [...hosts]

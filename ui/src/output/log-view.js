@@ -33,7 +33,7 @@ const maxSearched = 2000;
  */
 
 class LogView extends HTMLElement {
-  static observedAttributes = ['job', 'run'];
+  static observedAttributes = ['job', 'run', 'search'];
 
   #job = '';
   /** The run whose output is shown, '' if the job has none. */
@@ -59,6 +59,8 @@ class LogView extends HTMLElement {
   /** @type {Shown[]} */
   #found = [];
   #at = -1;
+  /** Whether the view must scroll to the first match, because a link has set the search. */
+  #seeksMatch = false;
 
   #text = h('div', {
     class: 'lines',
@@ -157,7 +159,7 @@ class LogView extends HTMLElement {
     this.#applyPrefs();
   }
 
-  /** Shows the output of the job, and of the run, that the attributes name. The default is the featured run. */
+  /** Shows the output of the job, and of the run, that the attributes name. The default is the featured run. The attribute search fills in the search. */
   attributeChangedCallback() {
     if (!this.#asked) {
       this.#asked = true;
@@ -182,6 +184,8 @@ class LogView extends HTMLElement {
     }
     if (this.#job !== job || this.#run !== run) {
       [this.#job, this.#run] = [job, run];
+      this.#search.value = this.getAttribute('search') ?? this.#search.value;
+      this.#seeksMatch = this.hasAttribute('search');
       this.#lastID = '';
       this.#empty();
     }
@@ -518,6 +522,11 @@ class LogView extends HTMLElement {
       this.#hits,
       this.#search.validationMessage || (pattern ? format.count(this.#found.length, 'match', 'matches') : ''),
     );
+    if (this.#seeksMatch && this.#found.length > 0) {
+      this.#seeksMatch = false;
+      this.#current(-1);
+      this.#next(1);
+    }
   }
 
   /** @param {number} at of the matches; -1: none */

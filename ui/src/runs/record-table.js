@@ -7,7 +7,6 @@ import { runAddress } from '../routing/fragments.js';
 import { h, isolated } from '../lib/dom.js';
 import { duration, listed, utc, when } from '../lib/format.js';
 import { healthOfOutcome } from '../health/job-health.js';
-import { nameOn } from '../api/qualified-names.js';
 import { cause, starter, triggers } from '../health/status-text.js';
 import { labelled } from '../health/status-icons.js';
 import { silentHosts } from '../health/node-problems.js';
@@ -34,9 +33,10 @@ export const recordHeads = ['Time', 'Result', 'Duration', 'Node', 'Started by', 
 
 /**
  * @param {RunRecord} record
+ * @param {string} job its present name in the dashboard
  * @returns {Child[]}
  */
-export function recordCells({ job, status, time, run, missed }) {
+export function recordCells({ status, time, run, missed }, job) {
   const at = when(time, store.now(), true);
   const firings = missed?.count ?? 1;
   const times = firings > 1 ? ` ${firings} times` : '';
@@ -47,11 +47,11 @@ export function recordCells({ job, status, time, run, missed }) {
   }
   const attempt = (run.attempt ?? 1) > 1 ? `, attempt ${run.attempt}` : '';
   return [
-    h('a', { href: runAddress(nameOn(job, run.node), run.run_id), title: utc(time) }, at),
+    h('a', { href: runAddress(job, run.run_id), title: utc(time) }, at),
     result,
     duration(run.duration),
     isolated(run.node ?? ''),
-    isolated(starter(run, store.entries.get(nameOn(job, run.node))?.job) + attempt),
+    isolated(starter(run, store.entries.get(job)?.job) + attempt),
     h(
       'span',
       {},

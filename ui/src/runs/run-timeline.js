@@ -10,6 +10,7 @@ import { healthOfOutcome } from '../health/job-health.js';
 import { day } from '../lib/periods.js';
 import { coverageNote, missingHostsNote } from './record-table.js';
 import { resultName, statuses } from './run-plot.js';
+import { widened } from '../widgets/filters.js';
 import { store } from '../state/store.js';
 
 const maxLanes = 100;
@@ -24,7 +25,7 @@ export class Timeline {
   /** @type {Record<string, string>} */
   #filters = {};
   #query = new Resource({
-    ask: (query) => api.timeline(new URLSearchParams(query)),
+    ask: (query) => api.timeline(widened(new URLSearchParams(query))),
     changed: () => this.#draw(),
     isShown: () => this.element.checkVisibility(),
     pace: costly,

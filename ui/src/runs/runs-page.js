@@ -7,7 +7,8 @@
 import { runsAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { button, h, isolated, setAttribute } from '../lib/dom.js';
-import { Filters } from '../widgets/filters.js';
+import { nameOn, split } from '../api/qualified-names.js';
+import { Filters, widened } from '../widgets/filters.js';
 import { count, duration } from '../lib/format.js';
 import { PagedList } from '../widgets/paged-list.js';
 import { lastNight } from '../lib/periods.js';
@@ -27,7 +28,7 @@ const periods = [
 
 const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longest', 'Duration'];
 
-const choices = () => JSON.stringify([store.nodes, store.labels]);
+const choices = () => JSON.stringify([store.loaded, store.nodes, store.labels]);
 
 class RunsPage extends HTMLElement {
   #filters = new Filters();
@@ -128,8 +129,11 @@ function filtersOf(query) {
  * @returns {Promise<Page>}
  */
 async function pageOfRuns(query) {
-  const page = await api.history(query);
-  const cells = (/** @type {RunRecord} */ record) => [isolated(record.job), ...recordCells(record)];
+  const page = await api.history(widened(query));
+  const cells = (/** @type {RunRecord} */ record) => {
+    const job = nameOn(record.job, (record.run ?? record.missed)?.node);
+    return [isolated(split(job).name), ...recordCells(record, job)];
+  };
   return { rows: page.runs.map(cells), next: page.next_cursor, note: pageNote(page, query) };
 }
 
@@ -139,7 +143,7 @@ async function pageOfRuns(query) {
  */
 async function pageOfTotals(query) {
   const filters = filtersOf(query);
-  const answer = await api.totals(new URLSearchParams(filters));
+  const answer = await api.totals(widened(new URLSearchParams(filters)));
   const { totals } = answer;
   const start = Number(query.get('cursor')) || 0;
   const end = start + Number(query.get('limit'));

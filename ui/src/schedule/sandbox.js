@@ -392,7 +392,7 @@ const field = (props) =>
   });
 
 /** Formats a lower-case message of the agent as a sentence. @param {string} text */
-const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/[^.?]$/, '$&.')}`;
 
 /**
  * Shows a problem and marks its position in the input.

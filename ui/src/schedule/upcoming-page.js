@@ -3,9 +3,11 @@
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
 import { jobAddress } from '../routing/fragments.js';
-import { button, h, isolated, redraw, tableHead, warning } from '../lib/dom.js';
+import { button, download, h, isolated, redraw, tableHead, warning } from '../lib/dom.js';
 import { countDown } from './firing-list.js';
-import { count, utc, when } from '../lib/format.js';
+import { count, errorText, listed, utc, when } from '../lib/format.js';
+import { skipsFirings } from '../health/job-health.js';
+import { toast } from '../widgets/toasts.js';
 import { mark } from '../health/status-icons.js';
 import { Resource, costly } from '../state/resource.js';
 import { store } from '../state/store.js';
@@ -19,11 +21,32 @@ const minute = 60_000;
 const fewRows = 8;
 const maxBusiest = 3;
 
-/** Loads the calendar, and the planned periods that change it. */
+/** Loads one calendar for each of the next seven days, so that each day has its own frequent jobs. */
 async function load() {
-  const [calendar, planned] = await Promise.all([api.calendar(), api.planned()]);
-  return { calendar, planned };
+  const now = store.now();
+  const midnight = (/** @type {number} */ days) => new Date(now).setHours(24 * days, 0, 0, 0);
+  const week = [];
+  for (let day = 0; day < 7; day++) {
+    week.push(await api.calendar(Math.max(now, midnight(day)), midnight(day + 1)));
+  }
+  return week;
 }
+
+/** A plain link could not send the token. */
+const downloadCalendar = () =>
+  api.calendarFile().then(
+    (file) => download(file, 'calendar.ics'),
+    (error) => toast(`The calendar was not downloaded: ${errorText(error)}`, 'bad'),
+  );
+
+/** Says how calendar apps get the firings. */
+const subscription = () =>
+  api.token()
+    ? [
+        button('Download calendar.ics', () => void downloadCalendar(), { class: 'small' }),
+        ' Calendar apps cannot subscribe to it, because they do not send a token.',
+      ]
+    : ['Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'];
 
 class UpcomingPage extends HTMLElement {
   #next = h('div');
@@ -37,7 +60,7 @@ class UpcomingPage extends HTMLElement {
       this.#next,
       h('h2', {}, 'The next seven days'),
       this.#week,
-      h('p', {}, 'Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'),
+      h('p', {}, ...subscription()),
     );
     store.on('tick', () => this.#draw());
     store.on('config', () => this.#data.invalidate());
@@ -52,18 +75,18 @@ class UpcomingPage extends HTMLElement {
     if (this.hidden || !store.loaded || this.matches(':active')) {
       return;
     }
-    const { calendar, planned = [] } = this.#data.answer ?? {};
-    const periods = new Map(store.list().map(({ job }) => [job.name, pausedPeriods(job, planned)]));
+    const week = this.#data.answer;
+    const periods = new Map(store.list().map(({ job }) => [job.name, pausedPeriods(job, store.planned)]));
     const periodsOf = (/** @type {string} */ job) => periods.get(job) ?? [];
     this.#drawNext(dueJobs(periodsOf));
 
     const notice = this.#data.notice('the calendar');
-    const hasOtherHosts = store.groups.size > 0 || store.list().some(({ job }) => job.remote);
     const paused = [...periods].filter(([, list]) => list.length > 0);
-    redraw(this.#week, [calendar?.from, paused, notice, hasOtherHosts], () => [
+    const notes = calendarNotes();
+    redraw(this.#week, [week?.[0].from, paused, notice, notes], () => [
       warning(notice),
-      hasOtherHosts && h('p', { class: 'dim' }, 'The calendar omits the jobs that belong to other hosts.'),
-      ...(calendar ? weekCalendar(calendar, periodsOf, store.now()) : []),
+      ...notes.map((note) => h('p', { class: 'dim' }, isolated(note))),
+      ...(week ? weekCalendar(week, periodsOf, store.now()) : []),
     ]);
   }
 
@@ -93,6 +116,20 @@ class UpcomingPage extends HTMLElement {
     ]);
     countDown(this.#next, store.now());
   }
+}
+
+/** Says which work the calendar omits, and which of its firings will not run. */
+function calendarNotes() {
+  const jobs = store.list().map(({ job }) => job);
+  const blocked = jobs.filter(skipsFirings).map(({ name }) => name);
+  return [
+    (store.groups.size > 0 || jobs.some(({ remote }) => remote)) &&
+      'The calendar omits the jobs that belong to other hosts.',
+    jobs.some(({ after }) => after) &&
+      'Only the first jobs of a chain are listed. The later steps start when the jobs before them have ended.',
+    blocked.length > 0 &&
+      `The firings of ${listed(blocked)} are skipped until a run on a node that is not responding has ended or is given up.`,
+  ].flatMap((note) => note || []);
 }
 
 /**

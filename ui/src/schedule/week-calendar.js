@@ -9,38 +9,53 @@ import { dayEntries, isSkipped } from './upcoming.js';
 
 /** @typedef {(job: string) => {from: number, until: number}[]} PeriodsOf the periods in which a job is paused */
 
-/** @param {Calendar} calendar @param {PeriodsOf} periodsOf @param {number} now */
-export function weekCalendar({ firings, frequent, truncated }, periodsOf, now) {
-  const today = new Date(now);
-  const days = Array.from(
-    { length: 7 },
-    (_, i) => new Date(today.getFullYear(), today.getMonth(), today.getDate() + i),
-  );
-  const end = truncated ? Date.parse(firings.at(-1)?.at ?? '') : Infinity;
-  const column = (/** @type {Date} */ day) => {
-    const due = firings
-      .filter(({ at }) => new Date(at).toDateString() === day.toDateString())
-      .map(({ job, at }) => ({ job, at, skipped: isSkipped(periodsOf(job), Date.parse(at)) }));
-    const empty = day.getTime() > end ? 'Not shown' : frequent.length > 0 ? 'No other firings' : 'No firings';
+// With thousands of jobs, more entries would make the page slow.
+const maxEntries = 1500;
+
+/** @param {Calendar[]} week one calendar for each day @param {PeriodsOf} periodsOf @param {number} now */
+export function weekCalendar(week, periodsOf, now) {
+  // Today may be almost over, so it does not count.
+  const [tomorrow, ...later] = week.slice(1).map(({ frequent }) => new Set(frequent));
+  const daily = new Set([...tomorrow].filter((job) => later.every((day) => day.has(job))));
+  const withPauses = (/** @type {string} */ job) => job + pauseRemark(periodsOf(job), now);
+  const column = (/** @type {Calendar} */ { to, firings, frequent, truncated }) => {
+    const due = firings.map(({ job, at }) => ({ job, at, skipped: isSkipped(periodsOf(job), Date.parse(at)) }));
+    const entries = dayEntries(due);
+    const items = [
+      ...frequent.filter((job) => !daily.has(job)).map((job) => frequentItem(job, pauseRemark(periodsOf(job), now))),
+      ...entries.slice(0, maxEntries).map(item),
+    ];
     return h(
       'section',
       {},
-      h('h3', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
-      due.length > 0 ? h('ul', {}, ...dayEntries(due).map(item)) : h('p', { class: 'dim' }, empty),
+      h('h3', {}, new Date(to).toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
+      items.length > 0
+        ? h('ul', {}, ...items)
+        : h('p', { class: 'dim' }, frequent.length > 0 ? 'No other firings' : 'No firings'),
+      warning(truncated || entries.length > maxEntries ? 'The day has too many firings to list them all.' : ''),
     );
   };
   return [
-    frequent.length > 0 &&
+    daily.size > 0 &&
       h(
         'p',
         { class: 'dim' },
-        'These jobs fire more than 24 times a day, and are not listed by day: ',
-        isolated(frequent.map((job) => job + pauseRemark(periodsOf(job), now)).join(', ')),
+        'These jobs fire more than 24 times every day, and are not listed by day: ',
+        isolated([...daily].map(withPauses).join(', ')),
       ),
-    warning(truncated ? `The calendar ends at ${when(end, now)}, because there are too many firings.` : ''),
-    h('div', { class: 'week' }, ...days.map(column)),
+    h('div', { class: 'week' }, ...week.map(column)),
   ];
 }
+
+/** @param {string} job @param {string} pauses */
+const frequentItem = (job, pauses) =>
+  h(
+    'li',
+    {},
+    h('time', {}, 'often'),
+    h('a', { href: jobAddress(job), title: job }, isolated(job)),
+    h('span', { class: 'dim' }, `more than 24 times${pauses}`),
+  );
 
 /** @param {{from: number, until: number}[]} periods @param {number} now */
 function pauseRemark(periods, now) {

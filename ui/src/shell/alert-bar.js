@@ -181,7 +181,7 @@ function agentAlerts() {
   /** @type {Alert[]} */
   const list = [];
   const { cluster, notReady, trouble } = store;
-  if (trouble.cluster && store.link !== 'lost' && !store.stale) {
+  if (trouble.cluster && store.link !== 'lost' && store.link !== 'locked' && !store.stale) {
     list.push({
       id: 'cluster-stale-banner',
       kind: 'bad',
@@ -297,11 +297,10 @@ function removedRunAlerts() {
           kind: 'warning',
           title: `${format.count(runs.length, 'run of a removed job is', 'runs of removed jobs are')} in progress.`,
           text: format.listed(runs.map(({ job, node }) => `${job} on ${node}`)),
-          acts: store.may('operate')
-            ? runs
-                .slice(0, maxProblems)
-                .map((run) => [`Stop ${run.job} on ${run.node}`, () => void actions.askCancelRemoved(run)])
-            : [],
+          acts: runs
+            .filter((run) => store.mayOperateOn(run.job))
+            .slice(0, maxProblems)
+            .map((run) => [`Stop ${run.job} on ${run.node}`, () => void actions.askCancelRemoved(run)]),
         },
       ]
     : [];

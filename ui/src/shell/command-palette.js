@@ -15,9 +15,10 @@ import { openSettings } from './settings-dialog.js';
 import { askSilence, showSilences } from '../actions/silences.js';
 import { themes } from './theme.js';
 import { store } from '../state/store.js';
+import { closeOnBackdrop } from '../widgets/dialog.js';
 import { qualify } from '../api/qualified-names.js';
 
-/** @typedef {{label: string, hint: string, job?: string, operates?: boolean, act: () => void}} Command */
+/** @typedef {{label: string, hint: string, job?: string, former?: string[], operates?: boolean, act: () => void}} Command */
 
 const limit = 30;
 
@@ -66,9 +67,9 @@ function fit(typed, text) {
  * @param {string} typed
  * @param {Command} command
  */
-function rank(typed, { label, job }) {
+function rank(typed, { label, job, former = [] }) {
   const whole = fit(typed, `${label} ${job ?? ''}`);
-  const name = job === undefined || label !== 'Open' ? -1 : fit(typed, job);
+  const name = job === undefined || label !== 'Open' ? -1 : Math.max(...[job, ...former].map((one) => fit(typed, one)));
   return Math.max(whole, name < 0 ? -1 : name + 30);
 }
 
@@ -120,12 +121,20 @@ function commands() {
 /** @returns {Command[]} */
 function jobCommands() {
   return store.list().flatMap(({ job, health }) => {
-    const { name } = job;
+    const { name, former_names: former } = job;
     const go = (/** @type {string} */ part) => () => {
       location.hash = jobAddress(name, part);
     };
     /** @type {Command[]} */
-    const list = [{ label: 'Open', hint: healths[health], job: name, act: go('') }];
+    const list = [
+      {
+        label: 'Open',
+        hint: healths[health] + (former ? `, formerly ${former[0]}` : ''),
+        job: name,
+        former,
+        act: go(''),
+      },
+    ];
     if (job.enabled && !isApproval(job)) {
       list.push({ label: 'Run', hint: '', job: name, operates: true, act: () => perform(extraRun(name)) });
     }
@@ -134,7 +143,7 @@ function jobCommands() {
       const hint = run ? `${when(run.started_at, store.now(), true)} on ${run.node}` : '';
       list.push({ label: 'Stop', hint, job: name, operates: true, act: () => perform(stopRun(name, run)) });
     }
-    if (anyPause(job)) {
+    if (actions.mayResume(job)) {
       list.push({
         label: 'Resume',
         hint: '',
@@ -142,7 +151,7 @@ function jobCommands() {
         operates: true,
         act: () => void actions.resume({ job: name }),
       });
-    } else if (job.enabled) {
+    } else if (job.enabled && !anyPause(job)) {
       list.push({
         label: 'Pause',
         hint: '',
@@ -184,7 +193,7 @@ export function openPalette() {
     return;
   }
   const all = [...commands(), ...jobCommands(), ...groupCommands()].filter(
-    (command) => !command.operates || store.may('operate'),
+    ({ operates, job }) => !operates || (job ? store.mayOperateOn(job) : store.may('operate')),
   );
   const input = h('input', {
     type: 'text',
@@ -271,11 +280,7 @@ export function openPalette() {
       choose();
     }
   });
-  dialog.addEventListener('click', (event) => {
-    if (event.target === dialog) {
-      dialog.close();
-    }
-  });
+  closeOnBackdrop(dialog);
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
   search();

@@ -2,7 +2,7 @@
 
 import { token } from '../api/client.js';
 import { button, h, isolated, setAttribute, setText } from '../lib/dom.js';
-import { age, coarse, count, time, utc } from '../lib/format.js';
+import { age, coarse, listed, time, utc } from '../lib/format.js';
 import { openHelp } from './shortcuts-dialog.js';
 import { indicators } from './header-indicators.js';
 import { menu } from '../widgets/menu.js';
@@ -10,7 +10,7 @@ import { openPalette } from './command-palette.js';
 import { openSettings } from './settings-dialog.js';
 import { askToken } from './token-dialog.js';
 import { store } from '../state/store.js';
-import { foldedJobs, needsAttention } from '../health/summary.js';
+import { attention } from '../health/summary.js';
 
 /** @type {[string, string][]} hash, label */
 const views = [
@@ -92,13 +92,14 @@ class HeaderBar extends HTMLElement {
   #draw() {
     setText(/** @type {Element} */ (this.#node.firstElementChild), store.node || 'yacron2');
     /** @type {HTMLElement} */ (this.querySelector('.product')).hidden = store.node === '';
-    const limited = store.access !== null && !store.may('operate');
+    const { scope, jobs } = store.access ?? {};
+    const limited = store.access !== null && (!store.may('operate') || jobs !== undefined);
     const tokenMatters = token() !== '' || store.link === 'locked' || limited;
     this.#token.hidden = store.user !== '' || store.signedOut || !tokenMatters;
     this.#user.hidden = store.user === '' || store.link === 'locked';
     setText(this.#userName, store.user);
-    this.#scope.hidden = !limited || this.#token.hidden;
-    setText(this.#scope, `Token: ${store.access?.scope}`);
+    this.#scope.hidden = !limited || (this.#token.hidden && !jobs);
+    setText(this.#scope, `${store.user ? 'Access' : 'Token'}: ${scope}${jobs ? `, only ${listed(jobs)}` : ''}`);
     const link = store.stale && !store.signedOut ? 'lost' : store.link;
     this.#light.className = `light ${lightKinds[link] ?? 'dim'}`;
     setText(this.#light, store.signedOut ? 'signed out' : lights[link]);
@@ -119,7 +120,7 @@ class HeaderBar extends HTMLElement {
 
   /** Puts the most severe problem into the title, where a background tab shows it. */
   #title() {
-    const bad = foldedJobs().filter(needsAttention).length;
+    const { words } = attention();
     const { cluster } = store;
     const halted =
       cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);
@@ -128,9 +129,7 @@ class HeaderBar extends HTMLElement {
         ? 'no connection · '
         : halted
           ? `${cluster.conflict ? 'conflict' : 'no quorum'} · `
-          : bad > 0
-            ? `✗ ${count(bad, 'job')} · `
-            : '';
+          : words && `✗ ${words} · `;
     const title = `${worst}${store.node || 'yacron2'}`;
     if (document.title !== title) {
       document.title = title;

@@ -2,7 +2,7 @@
 
 import { setToken, token } from '../api/client.js';
 import { open } from '../widgets/dialog.js';
-import { button, h } from '../lib/dom.js';
+import { button, expireDrawings, h } from '../lib/dom.js';
 import { store } from '../state/store.js';
 
 /** @type {HTMLDialogElement|null} */
@@ -57,14 +57,21 @@ export function askToken() {
 
 /** Opens the dialog whenever the agent requires a token, and hides the actions that the token does not allow. */
 export function startTokens() {
+  let allowed = '';
   store.on('access', () => {
+    if (allowed !== JSON.stringify([store.access, store.trouble.access])) {
+      allowed = JSON.stringify([store.access, store.trouble.access]);
+      expireDrawings();
+    }
     document.body.classList.toggle('may-operate', store.may('operate'));
     document.body.classList.toggle('may-approve', store.may('approve'));
   });
   // A request that fails late must not reopen a dialog that the user has closed.
   let wasLocked = false;
   store.on('link', () => {
-    if (store.link === 'locked' && !wasLocked && !store.localOnly) {
+    if (store.link === 'locked' && store.loaded && token() !== '' && !store.signedOut) {
+      changeToken(''); // The token was revoked, so its data must not stay on the screen.
+    } else if (store.link === 'locked' && !wasLocked && !store.localOnly) {
       askToken();
     }
     wasLocked = store.link === 'locked';

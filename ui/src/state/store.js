@@ -1,12 +1,12 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, GroupedJobs, Job, JobGroup, Machine, OpenProblem, RemovedRun, Silence} from '../api/types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, GroupedJobs, Job, JobGroup, Machine, OpenProblem, PlannedPeriod, RemovedRun, Silence} from '../api/types.js' */
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
-import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from '../health/job-health.js';
-import { isKnown } from '../api/qualified-names.js';
+import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere, skipsFirings } from '../health/job-health.js';
+import { isKnown, presentName, split } from '../api/qualified-names.js';
 import { distinctLabels } from '../lib/labels.js';
-import { allows } from '../lib/name-patterns.js';
+import { allows, matches } from '../lib/name-patterns.js';
 import { onPref, pref } from './preferences.js';
 
 /**
@@ -53,6 +53,15 @@ const retryTo = 10_000;
 /** Whether an event leaves a healthy job healthy. @param {AgentEvent} event */
 const isRoutine = ({ kind, run }) => kind === 'run-started' || run?.outcome === 'success';
 
+/** @param {PlannedPeriod} period a pause @returns {AgentEvent} */
+const startEvent = ({ job, match, labels, from, until = from, note = '', by = '' }) => ({
+  kind: 'paused',
+  at: from,
+  node: '',
+  job,
+  pause: { since: from, until, note, by, match, labels },
+});
+
 /** Discards a response if that of a later request has already arrived. */
 class Latest {
   #asked = 0;
@@ -90,6 +99,8 @@ class Store {
   problems = [];
   /** @type {Silence[]} */
   silences = [];
+  /** The planned pauses and silences that are not over. @type {PlannedPeriod[]} */
+  planned = [];
   /** The runs in progress whose jobs no longer exist. @type {RemovedRun[]} */
   removedRuns = [];
   /** Whether the last request for the problems succeeded; undefined until the first one has ended. @type {boolean|undefined} */
@@ -132,6 +143,7 @@ class Store {
     machine: new Latest(),
     problems: new Latest(),
     silences: new Latest(),
+    planned: new Latest(),
     removedRuns: new Latest(),
   };
   /** Sequence number of the last request for one or all jobs. */
@@ -221,7 +233,7 @@ class Store {
 
   /** The name of the node that answers, '' for one that is alone. */
   get node() {
-    return this.cluster?.node_name ?? this.events.at(-1)?.node ?? '';
+    return this.cluster?.node_name ?? this.events.findLast(({ node }) => node)?.node ?? '';
   }
 
   /** The user whom a proxy has signed in, '' without one. */
@@ -243,6 +255,21 @@ class Store {
       (scope !== 'approve' || needed === 'approve') &&
       !(needed === 'reload' && this.access?.limited)
     );
+  }
+
+  /**
+   * Whether the token may start, stop, pause or silence a job, or all jobs that match a pattern.
+   * @param {string} [name] absent or '' for a host as a whole
+   */
+  mayOperateOn(name = '') {
+    const isCovered = this.access?.jobs?.some((pattern) => name !== '' && matches(pattern, split(name).name));
+    return this.may('operate') && (isCovered ?? true);
+  }
+
+  /** Whether a job of any host has this name, or had it before a rename. @param {string} name without a host */
+  hasName(name) {
+    const isNamed = (/** @type {string} */ long) => split(long).name === name;
+    return this.groups.has(name) || this.list().some(({ job }) => isNamed(job.name) || job.former_names?.some(isNamed));
   }
 
   /** Whether each node runs a job. @param {Job} job */
@@ -344,10 +371,10 @@ class Store {
 
   /**
    * Reads one job again.
-   * @param {string} name
+   * @param {string} anyName
    */
-  async touch(name) {
-    const asked = ++this.#asked;
+  async touch(anyName) {
+    const [name, asked] = [presentName(anyName), ++this.#asked];
     try {
       const job = await api.job(name);
       const before = this.entries.get(name);
@@ -424,6 +451,7 @@ class Store {
         clusterDue ? this.#ask('cluster') : undefined,
         this.#askProblems(),
         this.#askSilences(),
+        this.#askPlanned(),
         this.removedRuns.length > 0 ? this.#askRemovedRuns() : undefined,
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
@@ -481,6 +509,22 @@ class Store {
       }
     };
     await this.#tryRequest(() => this.#latest.silences.run(api.silences, take));
+  }
+
+  /** The agent sends no event when a planned pause begins, so this adds one. */
+  async #askPlanned() {
+    const take = (/** @type {PlannedPeriod[]} */ planned) => {
+      const before = new Set(this.planned.map((period) => JSON.stringify(period)));
+      const changed = planned.filter((period) => !before.has(JSON.stringify(period)));
+      const begun = changed.filter(({ kind, begun: hasBegun }) => kind === 'pause' && hasBegun);
+      this.planned = planned;
+      if (begun.length > 0) {
+        this.events.push(...begun.map(startEvent));
+        this.#emit('events');
+        void this.#fetchJobs();
+      }
+    };
+    await this.#tryRequest(() => this.#latest.planned.run(api.planned, take));
   }
 
   async #askRemovedRuns() {
@@ -734,8 +778,8 @@ class Store {
    */
   #entryOf(job, order, asked, before) {
     const seconds = job.next_in ?? job.scheduled_in;
-    let nextAt =
-      seconds === null || job.blocked || job.host_away || runsNowhere(job) ? null : this.now() + 1000 * seconds;
+    const willNotRun = job.blocked || job.host_away || runsNowhere(job) || skipsFirings(job);
+    let nextAt = seconds === null || willNotRun ? null : this.now() + 1000 * seconds;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
@@ -753,7 +797,7 @@ class Store {
         ),
       ].filter(Boolean),
       nextAt,
-      text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
+      text: [job.name, job.former_names, job.description, job.command, job.last_error].join('\n').toLowerCase(),
       order,
       asked,
     };

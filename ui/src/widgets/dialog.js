@@ -46,17 +46,21 @@ export function open(title, testid, content, submit, act) {
     },
     { capture: true },
   );
-  // A click on the backdrop closes it.
-  dialog.addEventListener('click', (event) => {
-    if (event.target === dialog) {
-      dialog.close();
-    }
-  });
+  closeOnBackdrop(dialog);
   dialog.addEventListener('close', () => dialog.remove());
   dialog.append(form);
   document.body.append(dialog);
   dialog.showModal();
   return dialog;
+}
+
+/** Lets a click on the backdrop close a dialog. A selection of text that only ends there is not such a click. @param {HTMLDialogElement} dialog */
+export function closeOnBackdrop(dialog) {
+  let beganOutside = false;
+  dialog.addEventListener('pointerdown', (event) => {
+    beganOutside = event.target === dialog;
+  });
+  dialog.addEventListener('click', (event) => beganOutside && event.target === dialog && dialog.close());
 }
 
 /**

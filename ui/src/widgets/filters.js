@@ -2,6 +2,7 @@
 // browser's Back button keep them.
 
 import { button, h, redraw } from '../lib/dom.js';
+import { store } from '../state/store.js';
 
 /**
  * kind is an input type, or the choices. wording returns the text of a choice, which is the choice itself by default.
@@ -14,6 +15,16 @@ function localInput(instant) {
   return Number.isNaN(at.getTime())
     ? ''
     : new Date(at.getTime() - 60_000 * at.getTimezoneOffset()).toISOString().slice(0, 16);
+}
+
+/**
+ * Makes the filters for the job and the user match parts of names. A pattern or the whole name of a job stays as it is.
+ * @param {URLSearchParams} query
+ */
+export function widened(query) {
+  const isPart = (/** @type {string} */ name, /** @type {string} */ text) =>
+    !text.includes('*') && (name === 'who' || (name === 'job' && !store.hasName(text)));
+  return new URLSearchParams([...query].map(([name, text]) => [name, isPart(name, text) ? `*${text}*` : text]));
 }
 
 export class Filters {

@@ -8,6 +8,8 @@ import { Resource, costly } from '../state/resource.js';
 /** @typedef {{rows: Child[][], next?: string, note?: string}} Page next: the cursor of the next page */
 
 const pageSize = 50;
+// Rows are not replaced until the pointer has been still for this many milliseconds.
+const holdTime = 1500;
 
 export class PagedList {
   table = h('div', { class: 'records' });
@@ -15,6 +17,7 @@ export class PagedList {
   #address = '';
   #query = new URLSearchParams();
   #next = '';
+  #pointedAt = -Infinity;
   /** The cursor of the page before each page that was visited. @type {Map<string, string>} */
   #before = new Map();
   #rows = h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Records' });
@@ -40,11 +43,13 @@ export class PagedList {
     this.#filters = filters;
     this.#heads = heads;
     this.table.append(h('div', { class: 'pager' }, this.#note, this.#newer, this.#older), this.#rows);
+    this.#rows.addEventListener('pointermove', ({ timeStamp }) => {
+      this.#pointedAt = timeStamp;
+    });
     this.#page = new Resource({
       ask: () => ask(new URLSearchParams([...this.#query, ['limit', String(pageSize)]])),
       changed: () => this.#draw(),
-      // Rows must not move under the pointer.
-      isShown: () => this.table.checkVisibility() && !this.#rows.matches(':hover'),
+      isShown: () => this.table.checkVisibility() && performance.now() - this.#pointedAt > holdTime,
       pace: costly,
     });
   }
