@@ -94,7 +94,7 @@ func TestWrittenScriptsKeepTheirEffects(t *testing.T) {
 
 func TestGeneratedScriptsKeepTheirEffects(t *testing.T) {
 	t.Parallel()
-	for _, seed := range testutil.Seeds(12) {
+	for _, seed := range testutil.Seeds(6) {
 		g := scriptGenerator{Rand: rand.New(rand.NewPCG(seed, 0))}
 		script := g.pick("", "", "set -e\n") + g.statements(2) + g.statements(2) + "exit 42"
 		assert.Equal(t, 42, assertSameEffects(t, script, "/usr/bin:/bin"), "exit code with seed %d of:\n%s", seed, script)

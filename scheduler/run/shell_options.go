@@ -71,14 +71,16 @@ const (
 	bashVariables = "BASH BASHPID BASH_VERSION DIRSTACK EPOCHREALTIME EPOCHSECONDS EUID FUNCNAME GROUPS HISTCMD HOSTTYPE " +
 		"LINENO MACHTYPE OSTYPE RANDOM SECONDS SRANDOM UID"
 
-	// The echo of dash has only the option -n, and expands backslashes as %b does, except for \x, \u, \U and \E. The function
-	// first replaces \\ by its octal code, so that each remaining backslash begins a sequence.
-	dashEcho = `echo() { local IFS=' ' LC_ALL=C _end='\n' _c; [ "${1-}" != -n ] || { _end=; shift; }; set -- "$*"; ` +
-		`[[ $1 != *\\* ]] || for _c in '\' x u U E; do set -- "${1//"\\$_c"/"\\0134${_c#\\}"}"; done; builtin printf "%b$_end" "$1"; }; `
+	// untraced keeps the rest of a function out of the output of set -x.
+	untraced = `{ local - && set +x; } 2>/dev/null; `
 
-	// dashPrintf leaves the formats in which the shells differ to the system's shell.
-	dashPrintf = `printf() { case ${1-} in *\\[xuUE\"\'?]* | *%b*) ` + systemShell + ` -c 'printf "$@"' "$0" "$@";; ` +
-		`*) builtin printf "$@";; esac; }; `
+	// The echo of dash has only the option -n, and expands backslashes as its %b does. Bash knows more sequences, so a text with
+	// one of those goes to dash. It is passed through a pipe, because it may be too long for an argument.
+	dashEcho = `echo() { ` + untraced + `local IFS=' ' format='%b\n'; [ "${1-}" != -n ] || { format=%b; shift; }; case $* in *\\[xuUE]*) ` +
+		`builtin printf %s. "$*" | /bin/sh -c 'text=$(/bin/cat); printf "$0" "${text%.}"' "$format";; *) builtin printf "$format" "$*";; esac; }; `
+
+	// dashPrintf leaves the formats in which the shells differ to dash.
+	dashPrintf = `printf() { ` + untraced + `case ${1-} in *\\[xuUE\"\'?]* | *%b*) /bin/sh -c 'printf "$@"' "$0" "$@";; *) builtin printf "$@";; esac; }; `
 )
 
 // knownPipefail is the result of systemShellHasPipefail, once the shell has answered.

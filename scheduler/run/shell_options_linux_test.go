@@ -26,6 +26,8 @@ func TestBashStandsInForDash(t *testing.T) {
 		`printf '\x41\"%s\n' a; printf '%b\n' '\u0022'`:            `\x41\"a` + "\n" + `\u0022` + "\n",
 		`echo "[$UID$RANDOM$BASH]"; env | grep -c ^UID=`:           "[]\n0\n",
 		`UID=7 GROUPS='a b' SECONDS=x; echo $UID $GROUPS $SECONDS`: "7 a b x\n",
+		`set -eu; echo -n "$(seq 40000)\u" | wc -c`:                "228895\n",
+		`{ set -x; echo a; : b; } 2>&1`:                            "+ echo a\na\n+ : b\n",
 		`echo $EUID`:                                               "of-the-job\n",
 		`false | cat; echo $?`:                                     "1\n", // only this differs
 	} {
