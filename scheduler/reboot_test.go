@@ -243,3 +243,9 @@ func TestGrantedBootThatIsNeverStoredLeavesARecord(t *testing.T) {
 		})
 	}
 }
+
+// The journal stores the sum, so that the next agent recognises a running entry whose line number has changed.
+func TestBootSumIsThatOfEarlierReleases(t *testing.T) {
+	job := jobspec.Job{Name: "crontab:3", ScheduleText: "@reboot", Command: jobspec.Command{Line: "serve"}}
+	assert.Equal(t, uint32(2100949698), bootSumOf(&job), "checksum")
+}
