@@ -56,7 +56,7 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 			return usagef("unknown log format %q: must be text or json", o.LogFormat)
 		case !o.Dev:
 			if err := o.resolve(c); err != nil {
-				return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
+				return c.explain(err).withHint("or name a file or directory: yacron2 agent jobs.yaml").withHint("or try the sample jobs: yacron2 agent -dev")
 			}
 		}
 		if *check != 0 {

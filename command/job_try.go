@@ -92,6 +92,11 @@ func (c *jobTry) execute(ctx context.Context) error {
 
 // load reads the configuration, prints the warnings that may concern the job, and checks that the job can start.
 func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
+	exists := func(path string) bool { _, err := os.Stat(path); return err == nil }
+	if len(c.args) == 1 && exists(c.job) && !exists(c.args[0]) {
+		return nil, nil, usagef("there is no file %q", c.args[0]).
+			withHint("the job comes first: %s", shellJoin("yacron2", "job", "try", c.args[0], c.job))
+	}
 	if err := c.source.resolve(c.command); err != nil {
 		return nil, nil, err
 	}

@@ -135,6 +135,7 @@ func TestJobTryStartsWhereTheAgentWould(t *testing.T) {
 	dir := triedDir(t, "command: pwd")
 	t.Chdir("/usr")
 	run(t, nil, "job", "try", "it", dir).expect(t, exitOK, []string{"/usr\n"}, []string{"success"})
+	run(t, nil, "job", "try", dir, "it").expect(t, exitMisuse, nil, []string{"the job comes first: yacron2 job try it " + dir})
 
 	for _, args := range [][]string{{"job", "try", "it"}, {"job", "try", "it", dir}} {
 		var out strings.Builder

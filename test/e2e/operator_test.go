@@ -38,7 +38,7 @@ jobs:
   - {name: daily, schedule: "0 0,23 * * * 2020", timezone: Asia/Tokyo, command: %[1]q, parameters: [{name: MODE, default: full}]}
   - {name: many*, schedule: "0 0 * * * 2020", command: "true"}
   - {name: deploy, schedule: manual, command: %[1]q, parameters: [{name: MODE, pattern: "[a-z]+"}]}
-  - {name: noisy, after: deploy, command: "echo note >&2", failsWhen: {producesStderr: true}}
+  - {name: noisy, after: deploy, command: "echo note >&2", captureStdout: false, failsWhen: {producesStderr: true}}
   - {name: backup-db, schedule: manual, command: "exec sleep 60", executionTimeout: 0.1}
 `, `echo "$YACRON2_JOB_NAME $MODE" >> `+out))
 	c.Start()
@@ -74,7 +74,7 @@ jobs:
 	const stderr = "exited with code 0, but wrote to standard error; set failsWhen.producesStderr: false"
 	testcluster.Eventually(t, "the step", prints(n, stderr, "chain", "show", "deploy"))
 	testcluster.Eventually(t, "the values", hasLines(out, "daily quick", "daily quick", "daily quick", "daily quick", "deploy blue"))
-	mustPrint(t, n, "set captureStdout: true", "job", "logs", "noisy")
+	mustPrint(t, n, "is not stored", "job", "logs", "noisy")
 
 	mustPrint(t, n, "error: failure: timed out after 100 ms", "job", "run", "backup-db", "-wait")
 	if why, _, _ := n.Command("why", "backup-db"); !strings.HasSuffix(strings.SplitN(why, "\n", 2)[0], ": timed out after 100 ms") {
