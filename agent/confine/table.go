@@ -109,28 +109,31 @@ var (
 		"from":    refuse,
 	}
 	membersRequest = section{
-		"protocol":         allow,
-		"program":          allow,
-		"listed_in":        allow,
-		"leave":            allow, // It removes the sender alone.
-		"job_set":          allow,
-		"as_worker":        allow,
-		"join":             allow, // It repeats a join that was interrupted.
-		"body":             allowParts(section{}),
-		"removed":          ignore,
-		"roster":           ignore,
-		"settings":         ignore,
-		"reaches_majority": ignore,
-		"duplicate":        ignore,
-		"away":             ignore,
-		"later":            ignore,
-		"distribution":     ignore,
-		"signers":          ignore,
-		"error":            ignore,
-		"refused":          ignore,
-		"unknown_key":      ignore,
-		"received":         ignore,
-		"answered":         ignore,
+		"protocol":            allow,
+		"program":             allow,
+		"knows_workers":       ignore,
+		"knows_confined":      ignore,
+		"knows_large_rosters": ignore,
+		"listed_in":           allow,
+		"leave":               allow, // It removes the sender alone.
+		"job_set":             allow,
+		"as_worker":           allow,
+		"join":                allow, // It repeats a join that was interrupted.
+		"body":                allowParts(section{}),
+		"removed":             ignore,
+		"roster":              ignore,
+		"settings":            ignore,
+		"reaches_majority":    ignore,
+		"duplicate":           ignore,
+		"away":                ignore,
+		"later":               ignore,
+		"distribution":        ignore,
+		"signers":             ignore,
+		"error":               ignore,
+		"refused":             ignore,
+		"unknown_key":         ignore,
+		"received":            ignore,
+		"answered":            ignore,
 	}
 )
 

@@ -14,6 +14,16 @@ import (
 // errTooOld is the result of an exchange with such a member.
 var errTooOld = errors.New("it runs a version before " + version.Oldest)
 
+// featureFlags is part of each message. Without the flags, versions up to 0.10 can end an exchange with an error. Each
+// side would then take the other side for lost.
+type featureFlags struct {
+	KnowsWorkers      bool `json:"knows_workers,omitempty"`
+	KnowsConfined     bool `json:"knows_confined,omitempty"`
+	KnowsLargeRosters bool `json:"knows_large_rosters,omitempty"`
+}
+
+var allFeatureFlags = featureFlags{KnowsWorkers: true, KnowsConfined: true, KnowsLargeRosters: true}
+
 // senderIsTooOld returns false for a removal notice, which has no version.
 func (m *message) senderIsTooOld() bool { return version.TooOld(m.Program) }
 

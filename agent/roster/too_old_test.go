@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,6 +106,12 @@ func TestOldWorkerIsNotMerelyAway(t *testing.T) {
 		f.sendAsOld(worker, message{})
 		assert.False(t, f.a.Away("w", election.StatusUnreachable), "an old worker should be reported")
 	})
+}
+
+func TestMessageHasTheFlagsThatOldMembersExpect(t *testing.T) {
+	var sent strings.Builder
+	require.NoError(t, new(message).write(&sent))
+	assert.Contains(t, sent.String(), `"knows_workers":true,"knows_confined":true,"knows_large_rosters":true`)
 }
 
 func TestUnknownKeyIsRecognisedByItsCode(t *testing.T) {

@@ -40,6 +40,7 @@ type message struct {
 	Protocol int    `json:"protocol"`
 	Program  string `json:"program,omitempty"` // the sender's version of yacron2
 	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
+	featureFlags
 
 	Roster   *Roster           `json:"roster,omitempty"`
 	JobSet   string            `json:"job_set,omitempty"`
@@ -89,6 +90,7 @@ func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
 		m.Program = version.Version
+		m.featureFlags = allFeatureFlags
 	}
 	return json.NewEncoder(conn).Encode(m)
 }
