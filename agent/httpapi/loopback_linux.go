@@ -43,10 +43,12 @@ type (
 
 const (
 	tcpEstablished = 1
+	tcpFinWait1    = 4
+	tcpFinWait2    = 5
 	anyCookie      = ^uint32(0)
 )
 
-var errNoConnection = errors.New("the kernel does not report an established connection")
+var errNoConnection = errors.New("the kernel does not report an open connection")
 
 // tcpAccount asks the kernel who owns the socket that is connected from local to remote.
 func tcpAccount(local, remote netip.AddrPort) (uint32, error) {
@@ -66,7 +68,9 @@ func tcpAccount(local, remote netip.AddrPort) (uint32, error) {
 		return 0, err
 	}
 	// The kernel ignores States here. It reports a closed socket as root's, and a listener if no connection matches.
-	if response.State != tcpEstablished {
+	// A socket that has only stopped sending has the same states as a closed one, but it still has an inode.
+	isHalfClosed := (response.State == tcpFinWait1 || response.State == tcpFinWait2) && response.Inode != 0
+	if response.State != tcpEstablished && !isHalfClosed {
 		return 0, errNoConnection
 	}
 	return response.UID, nil

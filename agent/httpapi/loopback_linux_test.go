@@ -50,12 +50,16 @@ func TestOtherAccountIsNotTrusted(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, raw.Control(func(fd uintptr) { assert.NoError(t, unix.Fchown(int(fd), os.Geteuid()+1, -1)) }))
 	assert.False(t, isTrustedLoopback(server), "the socket of a different account should not be trusted")
+	require.NoError(t, client.CloseWrite())
+	assert.False(t, isTrustedLoopback(server), "nor should that socket after it has stopped sending")
 }
 
 // The kernel reports root as the owner of a closed socket.
 func TestClosedSocketIsNotTrusted(t *testing.T) {
 	client, server := loopbackPair(t)
 	require.True(t, isTrustedLoopback(server), "the open socket should be trusted")
+	require.NoError(t, client.CloseWrite())
+	assert.True(t, isTrustedLoopback(server), "a socket that has only stopped sending should be trusted")
 	require.NoError(t, client.Close())
 	assert.False(t, isTrustedLoopback(server), "the closed socket should not be trusted")
 }
