@@ -24,7 +24,6 @@ jobs were added, changed and removed.`)
 		"List only actions before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		c.noteEmptyPeriod(q.From, q.To)
 		if *most < 0 {
 			return usagef("-n=%d: must not be negative", *most)
 		}

@@ -40,7 +40,6 @@ request failed, 2 invalid usage.`)
 	all := c.flags.Bool("all", false, "List all jobs, including jobs whose firings all ran exactly once.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		c.noteEmptyPeriod(from, to)
 		result, err := c.auditWithProgress(ctx, from, to)
 		if err == nil && !c.selection.IsAll() && len(result.Jobs) == 0 {
 			c.warnf("no job with a schedule matches the selection: yacron2 job list shows all jobs")

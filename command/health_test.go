@@ -48,11 +48,6 @@ func TestLongCellWidensOnlyItsRow(t *testing.T) {
 	}
 }
 
-func TestRunsOfAnEmptyDay(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, map[string]any{"/runs": api.RunPage{}})}
-	run(t, env, "runs", "-from=2026-02-28", "-to=2026-02-28").expect(t, exitOK, []string{"no runs"}, []string{"-to excludes that day", "-to=2026-03-01"})
-}
-
 func TestEveryPauseOfAStepSaysThatItsRoundsWait(t *testing.T) {
 	t.Parallel()
 	env := runningAgent(t, `jobs: [{name: dump, command: exit 0, schedule: manual}, {name: upload, command: exit 0, after: dump}]`)

@@ -85,8 +85,7 @@ func (c *command) pastBound(name, usage string) *bound {
 	b := new(bound)
 	c.flags.Func(name, usage, func(value string) (err error) {
 		b.Time, err = timetext.ParseTime(value, c.Now().UTC())
-		_, notDate := time.Parse(time.DateOnly, value)
-		b.IsDate = notDate == nil
+		b.IsDate = isDate(value)
 		return err
 	})
 	return b

@@ -49,7 +49,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
 	c.flags.period(&q.From, &q.To, c.Now, "Only records from this `TIME` on.",
-		"Only records before this `TIME`. If you give a date, that day is not included.")
+		"Only records before this `TIME`.")
 	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. 0 lists all.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
@@ -59,7 +59,6 @@ RFC 3339. Without an offset it is in UTC. For example:
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
 		q.Selection = c.apiSelection()
-		c.noteEmptyPeriod(q.From, q.To)
 		if *summary {
 			return c.printRunSummary(ctx, q, *n)
 		}
@@ -104,14 +103,6 @@ func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (has
 	}
 	noteCoverage(c.Env, page, hasMore, q.From, q.To)
 	return hasMore, nil
-}
-
-// noteEmptyPeriod explains why nothing is found if -from and -to name the same day.
-func (e *Env) noteEmptyPeriod(from, to time.Time) {
-	const day = 24 * time.Hour
-	if !to.IsZero() && from.Truncate(day).Equal(to) {
-		e.hintf("-to excludes that day: to include %s, use -to=%s", to.Format(time.DateOnly), to.Add(day).Format(time.DateOnly))
-	}
 }
 
 // noteCoverage warns about periods for which the printed records may be incomplete. page is the last page printed,

@@ -1,8 +1,13 @@
 package command
 
 import (
+	"flag"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // A day begins at the first instant with its date, also where a clock change skips or repeats midnight.
@@ -29,4 +34,18 @@ func TestDatesInRanges(t *testing.T) {
 	run(t, nil, "next", "-schedule=@daily", "-timezone=Asia/Tokyo", "-from=2026-03-01", "-n=1").expect(t, exitOK, []string{"Sun 2026-03-01 00:00:00 +09:00"}, nil)
 	run(t, nil, "job", "run", "j", "-from=2026-02-02T00:00:00Z", "-to=2026-02-01T00:00:00Z", "-address", nobody).
 		expect(t, exitMisuse, nil, []string{"-from is after -to"})
+}
+
+func TestPeriodIncludesTheDateOfItsEnd(t *testing.T) {
+	for args, want := range map[string]string{
+		"-to=2026-02-28":                  "2026-03-01T00:00:00Z",
+		"-to=2026-02-28 -from=2026-02-28": "2026-03-01T00:00:00Z",
+		"-to=2026-02-28T00:00:00Z":        "2026-02-28T00:00:00Z",
+	} {
+		var from, to time.Time
+		flags := flagSet{FlagSet: flag.NewFlagSet("runs", flag.ContinueOnError)}
+		flags.period(&from, &to, time.Now, "", "")
+		require.NoError(t, flags.Parse(strings.Fields(args)))
+		assert.Equal(t, want, to.Format(time.RFC3339), "end for %s", args)
+	}
 }
