@@ -45,6 +45,7 @@ var foreignKeys = []struct{ keys, hint string }{
 	{"parallelism completions", "remove this key: a firing starts one run, or one on each node if clusterPolicy is EveryNode"},
 
 	{"successfulJobsHistoryLimit failedJobsHistoryLimit ttlSecondsAfterFinished", "remove this key: history.maxAge and history.maxSize at the top level apply to all jobs"},
+	{"notify alerts notifications", onProblemHint},
 	{"owner notes comment annotations", "write free text in description"},
 	{"metadata namespace apiVersion kind", "remove this key: a job is identified by its name alone"},
 }

@@ -52,3 +52,11 @@ func TestForeignKeysMatchTheSchema(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysForAlertsPointToOnProblem(t *testing.T) {
+	for _, key := range []string{"notify", "alerts", "notifications"} {
+		for _, text := range []string{key + ": {}\njobs: []", "jobs: [{name: a, command: x, schedule: manual, " + key + ": {}}]"} {
+			assert.Contains(t, hintFor(t, yamlFile(text)), "onProblem", "hint for %q", text)
+		}
+	}
+}

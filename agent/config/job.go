@@ -122,6 +122,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		b.description(n)
 	case "labels":
 		j.Labels = b.labels(n, key)
+		j.Implied.WrittenLabels = writtenLabels(n, j.Labels)
 	case "approval":
 		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
 			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")

@@ -209,6 +209,9 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values, p.From, p.Required})
 	}
 	c.Poll, c.Labels = j.Poll, j.Labels
+	if written := j.Implied.WrittenLabels; written != nil {
+		c.Labels = written
+	}
 	c.RenamedFrom = j.RenamedFrom
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval

@@ -72,3 +72,13 @@ func TestOverridesSetLabelsAndUses(t *testing.T) {
 	require.Len(t, diags, 1, "an override without a match should be checked too")
 	assert.Contains(t, diags[0].Message, "cannot use the shared limit")
 }
+
+func TestNullRemovesALabel(t *testing.T) {
+	load := func(labels string) *Config {
+		return mustLoad(t, testHost{}, yamlFile("defaults: {labels: {a: x, b: x, c: x, d: x}}\njobs: [{name: j, command: x, schedule: manual, labels: "+labels+"}]"))
+	}
+	removed, quoted := load(`{a: null, b: ~, c: }`), load(`{a: "null", b: "~", c: ""}`)
+	assert.Equal(t, map[string]string{"d": "x"}, removed.Jobs[0].Labels, "labels with null")
+	assert.Equal(t, map[string]string{"a": "null", "b": "~", "d": "x"}, quoted.Jobs[0].Labels, "labels in quotes")
+	assert.Equal(t, quoted.JobSetID, removed.JobSetID, "job-set ID, for which 0.11 reads null as a text")
+}

@@ -9,6 +9,9 @@ import (
 // This file translates keys of yacron2 1.2.10 and its successor, cronstable, and gives hints for
 // unsupported ones.
 
+// onProblemHint is for the keys under which other programs configure their alerts.
+const onProblemHint = "to choose who is told about problems, write onProblem at the top level"
+
 // migrationHints maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
 var migrationHints = map[string]string{
 	"jobs.concurrencyScope":      "remove this key: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
@@ -28,10 +31,13 @@ var migrationHints = map[string]string{
 	"report.eventlog":            "use webhook, mail or shell",
 	"shell.timeout":              "remove this key: a report's command may run for 60 seconds",
 
-	"mcp":    "remove this key, and use the HTTP API",
-	"push":   "remove this key, and report with webhook, mail or shell",
-	"notify": "remove this key, and alert on the metrics",
-	"pools":  "write limits: {NAME: SLOTS} at the top level, and uses: [NAME] in the jobs",
+	"mcp":   "remove this key, and use the HTTP API",
+	"push":  "remove this key, and report with webhook, mail or shell",
+	"pools": "write limits: {NAME: SLOTS} at the top level, and uses: [NAME] in the jobs",
+
+	"notify":        onProblemHint,
+	"alerts":        onProblemHint,
+	"notifications": onProblemHint,
 
 	"state.maxRunsPerJob":      "write history: {maxAge: 90d, maxSize: 1G}",
 	"state.jobApi":             "remove this key, and let jobs keep their data in files",

@@ -37,6 +37,7 @@ type node struct {
 	kind     kind
 	bad      bool // already reported as invalid; suppresses further errors
 	repeated bool // a copy of a value of the job before, so checks and searches skip it
+	null     bool // the text is one of YAML's words for no value, without quotes
 	pos
 	text    string  // of scalars, as written: nothing is typed before the schema does
 	entries []entry // of mappings, in order, keys unique

@@ -11,6 +11,7 @@ func (b *jobBuilder) workingDay() {
 	n, s := b.all.get("workingDay"), b.job.Schedule
 	switch {
 	case !n.is(scalar) || !jobKeys.key("workingDay").accepts(n.text): // absent, or reported by the checker
+	case n.text == "none":
 	case len(b.job.After) > 0:
 		b.noEffect(b.own, "", "on a job with after", "set this key on the first job of the chain", "workingDay")
 	case s == nil:

@@ -37,3 +37,12 @@ func TestNoteSuggestsWorkingDay(t *testing.T) {
 		assert.Contains(t, problems[0].Hint, "workingDay: previous", "hint")
 	}
 }
+
+func TestJobTurnsOffAnInheritedWorkingDay(t *testing.T) {
+	plain := mustLoad(t, testHost{}, yamlFile(`jobs: [{name: a, command: x, schedule: "@daily"}, {name: b, command: x, schedule: "@every 1h"}]`))
+	off := mustLoad(t, testHost{}, yamlFile(`
+defaults: {workingDay: next}
+jobs: [{name: a, command: x, schedule: "@daily", workingDay: none}, {name: b, command: x, schedule: "@every 1h", workingDay: none}]`))
+	assert.Empty(t, off.Jobs[0].Schedule.Direction(), "direction")
+	assert.Equal(t, plain.JobSetID, off.JobSetID, "job-set ID")
+}

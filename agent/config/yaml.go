@@ -192,7 +192,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 			out.items[i] = c.convert(item, depth+1)
 		}
 	default:
-		out.text = n.Value
+		out.text, out.null = n.Value, n.Tag == "!!null"
 	}
 	c.values++
 	return out
