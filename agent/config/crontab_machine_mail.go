@@ -66,8 +66,8 @@ func (b *jobBuilder) mailCopiedEntry() {
 	b.job.KeepStdout = b.job.KeepStdout || b.job.OnFailure != nil
 }
 
-// mailVariable matches $NAME and ${NAME}.
-var mailVariable = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
+// plainReference matches $NAME and ${NAME}.
+var plainReference = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 
 // address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
 // job's variables: the agent's may be secret.
@@ -77,7 +77,7 @@ func (jr *jobReader) address(vars *node, name string) string {
 	if jr.host.Debian() || len(text) > most {
 		return text
 	}
-	expanded := mailVariable().ReplaceAllStringFunc(text, func(ref string) string {
+	expanded := plainReference().ReplaceAllStringFunc(text, func(ref string) string {
 		value := vars.str(strings.Trim(ref, "${}"))
 		return value[:min(len(value), most+1)]
 	})

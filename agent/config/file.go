@@ -62,7 +62,8 @@ type rawJob struct {
 	family   *family          // the definition with forEach that the job comes from, or nil
 	job      *jobspec.Job     // set by build
 
-	inheritsNothing bool // an entry of the machine's crontabs does not get the agent's environment
+	writtenCommand  *node // the list in command before the variable of the family was substituted, or nil
+	inheritsNothing bool  // an entry of the machine's crontabs does not get the agent's environment
 }
 
 // directory reads the files of one directory, by name. Unless b is nil, they are packed into it.
@@ -216,7 +217,7 @@ func (r *fileReader) read(src *source) *file {
 	if r.size > maxConfigSize {
 		r.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
 	}
-	checkMemory(r.collector, src)
+	checkMemory(r.collector, src, estimateJobs(src))
 	if r.full {
 		return &file{src: src}
 	}

@@ -45,6 +45,8 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 	}
 	defer func() { r.inJob = "" }()
 	x := expander{r.collector, map[string]*family{}, map[*family]bool{}}
+	var members int
+	var lastFile *source
 	for i := range jobs {
 		r.inJob = jobs[i].own.str("name")
 		f := x.readFamily(jobs[i])
@@ -55,10 +57,14 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 			r.exceeded(f.own.src, tooManyJobs)
 			return nil
 		}
+		members, lastFile = members+len(f.sorted), f.own.src
 		jobs[i].family = f
 		if x.families[f.name] == nil {
 			x.families[f.name] = f
 		}
+	}
+	if checkMemory(r.collector, lastFile, members); r.full {
+		return nil
 	}
 	var out []rawJob
 	for _, job := range jobs {
@@ -208,10 +214,49 @@ func (x *expander) member(job rawJob, value *node) rawJob {
 	if len(sensitive.Parts(v.key, value.text)) > 0 { // The value is public, because it is part of the job's name.
 		variable.set(textEntry("secret", v.pos, "false"))
 	}
-	variables := append(slices.Clip(job.own.get("environment").elements()), variable)
+	if e := job.own.find("command"); e != nil && e.value.kind == list {
+		job.writtenCommand, e.value = e.value, e.value.clone()
+		for i, n := range e.value.items {
+			e.value.items[i] = x.substitute(n, v.key, value.text, sensitive.URLPasswords(n.text))
+		}
+	}
+	variables := append(x.substituteInEnvironment(job, value.text), variable)
 	job.own.set(entry{"environment", v.pos, &node{kind: list, pos: v.pos, items: variables}})
 	x.familyOf[job.own.str("name")] = job.family.name
 	return job
+}
+
+// substituteInEnvironment returns the job's own variables, and the inherited ones, with the value of its family's
+// variable in place.
+func (x *expander) substituteInEnvironment(job rawJob, value string) []*node {
+	all := merged(job.defaults.get("environment"), job.own.get("environment"), jobKeys.key("environment"))
+	items := slices.Clone(all.elements())
+	for i, item := range items {
+		if n := item.get("value"); n.is(scalar) && strings.Contains(n.text, "$") {
+			items[i] = item.clone()
+			items[i].find("value").value = x.substitute(n, job.family.variable.key, value, asVariable(item).Secrets())
+		}
+	}
+	return items
+}
+
+// substitute replaces $NAME and ${NAME} in a scalar. It leaves the secrets in the scalar as they are, because a password
+// can contain any text.
+func (x *expander) substitute(n *node, name, value string, secrets []string) *node {
+	text := plainReference().ReplaceAllStringFunc(n.text, func(reference string) string {
+		if strings.Trim(reference, "${}") != name {
+			return reference
+		}
+		if slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(secret, reference) }) {
+			x.note(n.pos, "forEach", name+" is not substituted in a secret", "if the value of a variable is not a secret, set secret to false")
+			return reference
+		}
+		return value
+	})
+	if text == n.text {
+		return n
+	}
+	return withText(n, text)
 }
 
 // resolved returns a copy of a job without the key forEach, in which each reference to a family is

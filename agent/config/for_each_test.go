@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -104,4 +105,53 @@ func TestForEachReportsEachProblemOnce(t *testing.T) {
 			assert.Contains(t, problems.Errors()[0].Message, want, "message")
 		})
 	}
+}
+
+func TestForEachSubstitutesItsVariable(t *testing.T) {
+	cfg, diags := loadFiles(t, testHost{}, yamlFile(`
+defaults: {environment: {TARGET: "out/${C}.sql", OTHER: "$C_2 ${C:-x} $D"}}
+jobs:
+  - name: dump
+    forEach: {C: [a, b]}
+    schedule: manual
+    command: [dump, $C, "${C}_$C.x", $CC, "pg://u:p$C@db/${C}"]
+    environment:
+      URL: "pg://u:p$C@db/${C}"
+      PASSWORD: p$C
+      DECLARED: {value: p$C, secret: true}
+      S3_KEY: {value: $C, secret: false}
+`))
+	requireLoaded(t, cfg, diags)
+	job := jobNamed(t, cfg, "dump-b")
+	assert.Equal(t, []string{"dump", "b", "b_b.x", "$CC", "pg://u:p$C@db/b"}, job.Command.Argv, "command")
+	variables := map[string]string{}
+	for _, v := range job.Environment {
+		variables[v.Key] = v.Value
+	}
+	assert.Equal(t, map[string]string{
+		"C": "b", "TARGET": "out/b.sql", "OTHER": "$C_2 ${C:-x} $D", "URL": "pg://u:p$C@db/b", "PASSWORD": "p$C", "DECLARED": "p$C", "S3_KEY": "b",
+	}, variables, "variables")
+	assert.Contains(t, fmt.Sprint(diags), "C is not substituted in a secret", "notes")
+}
+
+// 0.11 substitutes nothing, and its nodes must not drift from upgraded ones.
+func TestJobSetIDHasTheCommandAsWritten(t *testing.T) {
+	family := mustLoad(t, testHost{}, yamlFile(`jobs: [{name: j, forEach: {C: [a]}, schedule: manual, command: [x, $C], environment: {D: $C}}]`))
+	written := mustLoad(t, testHost{}, yamlFile(`jobs: [{name: j-a, schedule: manual, command: [x, $C], environment: {D: $C, C: a}}]`))
+	assert.Equal(t, written.JobSetID, family.JobSetID)
+}
+
+func TestForEachIsCheckedForMemory(t *testing.T) {
+	values := make([]string, maxForEachValues)
+	for i := range values {
+		values[i] = fmt.Sprint(i)
+	}
+	text := "jobs:\n"
+	for i := range 30 {
+		text += fmt.Sprintf("- {name: j%d, forEach: {C: [%s]}, schedule: manual, command: x}\n", i, strings.Join(values, ","))
+	}
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(64 << 20))
+	_, diags := loadFiles(t, testHost{}, yamlFile(text))
+	require.Len(t, diags, 1, "diagnostics")
+	assert.Contains(t, diags[0].Message, "MiB of memory")
 }

@@ -44,6 +44,9 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.Version = b.own.src.bundle.Version
 	}
 	b.readKeys()
+	if r.writtenCommand != nil {
+		b.job.Implied.WrittenArgv = texts(r.writtenCommand.items)
+	}
 	b.refuseSharedCheck()
 	b.shellOptions()
 	b.noteBackground()

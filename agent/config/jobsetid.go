@@ -192,6 +192,9 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 			Elsewhere:    j.Retry.Elsewhere,
 		},
 	}
+	if written := j.Implied.WrittenArgv; written != nil {
+		c.Argv = written
+	}
 	if j.Implied.MaximumDelay {
 		c.Retry.MaximumDelay = plainMaximumDelay
 	}

@@ -20,13 +20,17 @@ const (
 	minCheckedJobs = 10_000
 )
 
-// checkMemory rejects a file whose jobs need more memory than this process can get. Without
-// that, the kernel or the Go runtime would end the process, without a message for users.
-func checkMemory(out *collector, src *source) {
-	jobs := bytes.Count(src.text, []byte("schedule"))
+// estimateJobs returns roughly how many jobs are written in a file that has not been parsed yet.
+func estimateJobs(src *source) int {
 	if src.dialect == crontabDialect {
-		jobs = bytes.Count(src.text, []byte("\n"))
+		return bytes.Count(src.text, []byte("\n"))
 	}
+	return bytes.Count(src.text, []byte("schedule"))
+}
+
+// checkMemory rejects a file if a number of jobs need more memory than this process can get. Without
+// that, the kernel or the Go runtime would end the process, without a message for users.
+func checkMemory(out *collector, src *source, jobs int) {
 	if jobs <= minCheckedJobs {
 		return
 	}

@@ -30,9 +30,22 @@ var (
 // Passwords returns the passwords of the URLs and connection strings in a text, as written and decoded.
 func Passwords(text string) []string { return findPasswords(text, evidentPort()) }
 
-// findPasswords implements Passwords. A part of a URL that matches port is no password.
-func findPasswords(text string, port *regexp.Regexp) (passwords []string) {
-	var written []string
+// URLPasswords is Passwords for URLs alone.
+func URLPasswords(text string) []string { return withDecoded(passwordsOfURLs(text, evidentPort())) }
+
+// findPasswords implements Passwords.
+func findPasswords(text string, port *regexp.Regexp) []string {
+	written := passwordsOfURLs(text, port)
+	if strings.Contains(text, "=") {
+		for _, m := range passwordOption().FindAllStringSubmatch(text, -1) {
+			written = append(written, cmp.Or(m[1:]...))
+		}
+	}
+	return withDecoded(written)
+}
+
+// passwordsOfURLs returns the passwords as they are written. A part of a URL that matches port is no password.
+func passwordsOfURLs(text string, port *regexp.Regexp) (written []string) {
 	for _, address := range strings.Split(text, "://")[1:] {
 		for _, reading := range urlPasswords {
 			if m := reading().FindStringSubmatch(address); m != nil && !port.MatchString(m[1]) {
@@ -40,11 +53,11 @@ func findPasswords(text string, port *regexp.Regexp) (passwords []string) {
 			}
 		}
 	}
-	if strings.Contains(text, "=") {
-		for _, m := range passwordOption().FindAllStringSubmatch(text, -1) {
-			written = append(written, cmp.Or(m[1:]...))
-		}
-	}
+	return written
+}
+
+// withDecoded removes repetitions, and adds the decoded form of each password that is percent-encoded.
+func withDecoded(written []string) (passwords []string) {
 	for _, password := range slices.Compact(written) {
 		passwords = append(passwords, password)
 		if decoded, err := url.PathUnescape(password); err == nil && decoded != password {

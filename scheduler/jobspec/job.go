@@ -158,6 +158,8 @@ type Implied struct {
 	// WrittenNames lists the variables of env_file and environment as they are written, such as "export A", possibly
 	// with duplicates. It is nil unless env_file uses export.
 	WrittenNames []string
+	// WrittenArgv is Command.Argv before the variable of forEach was substituted. It is nil without forEach.
+	WrittenArgv []string
 	// WrittenLabels also has the labels that null removes, with that word as their text. It is nil if there are none.
 	WrittenLabels map[string]string
 }
