@@ -26,7 +26,8 @@ type envFile struct {
 	// The following fields list the numbers of lines with probable mistakes. Messages do not quote
 	// the lines, because they may contain secrets.
 	badNames  []string // The name is empty or contains spaces, as in "export A=$B".
-	quoted    []string // The value is in quotes, which are kept.
+	quoted    []string // The value begins with a quote that does not enclose all of it, and is kept.
+	escaped   []string // The value is in double quotes and contains \n, \r or \t, which only Compose replaces.
 	commented []string // A comment follows the value, and is kept.
 	expanding []string // The value contains a ${NAME}, which is not expanded.
 	pathRefs  []string // The value of PATH contains a $NAME, which is not expanded.
@@ -204,10 +205,6 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 	if f.invisible != "" {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
 	}
-	if len(f.quoted) > 0 {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
-			"remove the quotes: a value extends to the end of the line, including spaces")
-	}
 	b.noteForeignSyntax(n, f)
 	return f, nil
 }
@@ -219,6 +216,8 @@ func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
 			b.note(n.pos, "env_file", "env_file "+n.text+": "+linesText(lines)+": "+message, hint)
 		}
 	}
+	note(f.quoted, "the quotes are part of the value", "enclose the whole value in one pair of quotes, on one line")
+	note(f.escaped, `\n, \r and \t are not replaced`, "for a value with several lines, use fromFile in environment")
 	note(f.commented, "the # and the text after it are part of the value", "if that is a comment, move it to a line of its own")
 	note(f.expanding, "${...} is not expanded", "write the value itself")
 	note(f.pathRefs, unexpandedPath, "write the whole list of directories")
@@ -238,13 +237,42 @@ func isQuoted(s string) bool {
 	return len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
 }
 
+// quotedValue matches a value that is wholly in single or double quotes, which a comment may follow.
+var quotedValue = lazyregexp.New(`^[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\.)*)")(?:[ \t]+#.*|[ \t]*)$`)
+
+// doubleQuoteEscapes are the escapes on which Compose and systemd agree.
+var doubleQuoteEscapes = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\$`, `$`)
+
+// unquote returns the value that the text after the = of a line stands for, and notes probable mistakes in it.
+func (f *envFile) unquote(line int, key, text string) string {
+	note := func(lines *[]string, applies bool) {
+		if applies {
+			*lines = append(*lines, strconv.Itoa(line))
+		}
+	}
+	value := strings.Trim(text, " ")
+	expandable := value // the part that Compose would expand
+	if m := quotedValue().FindStringSubmatch(text); m != nil {
+		value = m[1] + doubleQuoteEscapes.Replace(m[2])
+		expandable = strings.NewReplacer(`\\`, "", `\$`, "").Replace(m[2])
+		note(&f.escaped, strings.Contains(expandable, `\n`) || strings.Contains(expandable, `\r`) || strings.Contains(expandable, `\t`))
+	} else {
+		note(&f.quoted, strings.HasPrefix(value, `"`) || strings.HasPrefix(value, "'"))
+		note(&f.commented, strings.Contains(text, " #") || strings.Contains(text, "\t#"))
+		note(&f.continued, strings.HasSuffix(text, `\`))
+	}
+	hasBraces := strings.Contains(expandable, "${")
+	note(&f.expanding, hasBraces)
+	note(&f.pathRefs, !hasBraces && hasUnexpandedPath(key, expandable))
+	return value
+}
+
 // exportLine matches a shell's "export NAME=value" if the value is literal. Other values, as in
 // PATH=$PATH:/opt/bin, would be wrong without a shell to expand them. The groups are the name, and
 // the value in single quotes, in double quotes or without quotes.
 var exportLine = lazyregexp.New(`^export[ \t]+([A-Za-z_]\w*)=(?:'([^']*)'|"([^"$\x60\\]*)"|([^\s'"$\x60\\;&|<>()~]*))(?:[ \t]+#.*)?$`)
 
-// readEnvFile reads lines of KEY=value. Nothing is expanded, and only a value after export can be quoted. An error
-// names the line, not its content.
+// readEnvFile reads lines of KEY=value. Nothing is expanded. An error names the line, not its content.
 func readEnvFile(path string) (f envFile, err error) {
 	text, err := readJobFile(path, MaxFileSize)
 	if err != nil {
@@ -280,20 +308,7 @@ func readEnvFile(path string) (f envFile, err error) {
 		if name := firstInvisible(v.Key + aroundValue); name != "" && f.invisible == "" {
 			f.invisible = "line " + strconv.Itoa(i+1) + " contains " + name
 		}
-		if isQuoted(v.Value) {
-			f.quoted = append(f.quoted, strconv.Itoa(i+1))
-		}
-		if strings.Contains(value, " #") || strings.Contains(value, "\t#") {
-			f.commented = append(f.commented, strconv.Itoa(i+1))
-		}
-		if strings.Contains(value, "${") {
-			f.expanding = append(f.expanding, strconv.Itoa(i+1))
-		} else if hasUnexpandedPath(v.Key, v.Value) {
-			f.pathRefs = append(f.pathRefs, strconv.Itoa(i+1))
-		}
-		if strings.HasSuffix(value, `\`) {
-			f.continued = append(f.continued, strconv.Itoa(i+1))
-		}
+		v.Value = f.unquote(i+1, v.Key, value)
 		f.vars = append(f.vars, v)
 	}
 	if hasExports {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -172,4 +173,28 @@ func TestDefaultOfAVariableInHCL(t *testing.T) {
   }
 }`})
 	assert.Equal(t, []jobspec.EnvVar{{Key: "A"}, {Key: "B", MissingSource: "NOT_SET_ANYWHERE"}}, cfg.Jobs[0].Environment)
+}
+
+func TestEnvFileWithQuotes(t *testing.T) {
+	for text, c := range map[string]struct {
+		value   string
+		isNoted bool
+	}{
+		`"db.internal"`:      {"db.internal", false},
+		` ' a "b" ${C} \n' `: {` a "b" ${C} \n`, false},
+		`""`:                 {"", false},
+		`"a # b" # "c"`:      {"a # b", false},
+		`"\"\\n\${A}\d"`:     {`"\n${A}\d`, false},
+		`{"a": "b"}`:         {`{"a": "b"}`, false},
+		`"a\nb"`:             {`a\nb`, true},
+		`"${A}"`:             {"${A}", true},
+		`"a" "b"`:            {`"a" "b"`, true},
+		`"a\"`:               {`"a\"`, true},
+	} {
+		dir := directoryWith(t, map[string]string{"env": "A=" + text + "\r\n", "a.yaml": "jobs: [{name: a, command: x, schedule: manual, env_file: env}]"})
+		cfg, diags := Load(Sources{Files: []string{filepath.Join(dir, "a.yaml")}, Host: testHost{}})
+		requireLoaded(t, cfg, diags)
+		assert.Equal(t, []jobspec.EnvVar{{Key: "A", Value: c.value}}, cfg.Jobs[0].Environment, "variables for %s", text)
+		assert.Equal(t, c.isNoted, len(diags) > 0, "a note for %s: %v", text, diags)
+	}
 }
