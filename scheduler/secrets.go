@@ -62,8 +62,8 @@ func readFileVariables(j *jobspec.Job, spec *run.Spec) {
 	}
 }
 
-// secrets returns the values to mask in the output of a run: the secrets of the job's reports and variables. The
-// variables that the agent sets, such as the fencing token, are not secret. It reads files.
+// secrets returns the values to mask in the output of a run: the secrets of the job's command, reports and variables.
+// The variables that the agent sets, such as the fencing token, are not secret. It reads files.
 func (active *activeRun) secrets(inherited []string) (values []string) {
 	job := active.job
 	if job.Crontab == nil {
@@ -77,7 +77,7 @@ func (active *activeRun) secrets(inherited []string) (values []string) {
 	for _, hooks := range hooksOf(job) {
 		values = append(values, hooks.Secrets()...)
 	}
-	return values
+	return append(values, job.Command.Secrets()...)
 }
 
 // hasSecrets reports whether a run with the environment env has a secret that could appear in its output. It reads no
@@ -96,7 +96,7 @@ func (active *activeRun) hasSecrets(env []string) bool {
 		return !isDoubtful && isSecret(v)
 	}
 	return slices.ContainsFunc(active.ownVariables(), isSecret) || slices.ContainsFunc(hooksOf(job), (*report.Hooks).HasSecrets) ||
-		slices.ContainsFunc(env, isClearSecret)
+		slices.ContainsFunc(env, isClearSecret) || len(job.Command.Secrets()) > 0
 }
 
 // ownVariables returns the variables that the configuration or the start gives to a run.

@@ -69,3 +69,9 @@ func (c Command) Masked() Command {
 	}
 	return c
 }
+
+// Secrets returns the texts to mask in output because they are the passwords of the command's URLs.
+func (c Command) Secrets() []string { return run.WithinURL(sensitive.URLPasswords(c.text())) }
+
+// text returns the line, or else the arguments, because they may contain a line for a shell too.
+func (c Command) text() string { return c.Line + strings.Join(c.Argv, " ") }

@@ -58,12 +58,16 @@ func (v EnvVar) Secrets() []string {
 
 // Masked returns the Secrets that are replaced in output. A declared secret is masked at any
 // length. A value that is only guessed to be a secret is masked only if it is long enough, so that
-// ordinary words are not hidden.
+// ordinary words are not hidden, or if it is the password in a URL.
 func (v EnvVar) Masked() []string {
-	if v.Secrecy == SecretAlways && v.Value != "" {
-		return append(run.LongEnoughToMask(sensitive.Passwords(v.Value)), v.Value)
+	if v.Secrecy == SecretNever {
+		return nil
 	}
-	return run.LongEnoughToMask(v.Secrets())
+	masked := append(run.LongEnoughToMask(v.Secrets()), run.WithinURL(sensitive.URLPasswords(v.Value))...)
+	if v.Secrecy == SecretAlways && v.Value != "" {
+		masked = append(masked, v.Value)
+	}
+	return masked
 }
 
 // SecretNames returns the names of the NAME=value pairs that have a secret, judging by their name and value alone.

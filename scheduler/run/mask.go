@@ -56,6 +56,25 @@ func TooShortToMask(secret string) bool {
 // LongEnoughToMask removes the texts that are TooShortToMask, in place.
 func LongEnoughToMask(texts []string) []string { return slices.DeleteFunc(texts, TooShortToMask) }
 
+// WithinURL turns the passwords of URLs into secrets, in place. A password that is TooShortToMask gets the delimiters that it
+// has in its URL, so that it is masked only there.
+func WithinURL(passwords []string) []string {
+	for i, password := range passwords {
+		if TooShortToMask(password) {
+			passwords[i] = ":" + password + "@"
+		}
+	}
+	return passwords
+}
+
+// maskFor returns the replacement of a secret, which keeps the delimiters that WithinURL adds.
+func maskFor(secret []byte) string {
+	if secret[0] == ':' && secret[len(secret)-1] == '@' {
+		return ":" + MaskText + "@"
+	}
+	return MaskText
+}
+
 // Mask replaces the secrets in a text, as in the output of a run.
 func Mask(text string, secrets []string) string {
 	return string(newMasker(secrets).filter([]byte(text), true))
@@ -86,7 +105,7 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 	done := m.covered
 	for _, found := range all {
 		if found.from >= done {
-			out = append(append(out, chunk[done:found.from]...), MaskText...)
+			out = append(append(out, chunk[done:found.from]...), maskFor(chunk[found.from:found.to])...)
 		}
 		done = max(done, found.to)
 	}
