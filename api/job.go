@@ -24,6 +24,8 @@ type Job struct {
 	CaptureStderr bool   `json:"captureStderr"`
 	// KeepStdout is set if history.keepStdout stores the standard output, although CaptureStdout is false.
 	KeepStdout bool `json:"keepStdout,omitempty"`
+	// WithheldVariables names the agent's variables that the job does not inherit, because it runs as a different account.
+	WithheldVariables []string `json:"withheldVariables,omitempty"`
 	// UTC is as configured, true by default even where a timezone is set.
 	UTC bool `json:"utc"`
 	// Timezone is an IANA name; null for local time that has no such name.

@@ -66,6 +66,7 @@ func printJob(e Env, job *api.Job) {
 	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
 	add("Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
 	add("Captures", capturesText(job))
+	add("Withheld", strings.Join(job.WithheldVariables, ", "))
 	add("State", stateText(job, e.Now()))
 	for _, r := range job.RunningOn {
 		r.Trigger = pollTrigger(r.Trigger, job.Polls)

@@ -34,9 +34,7 @@ func usableShell(shell string) string {
 func inheritedEnvironment(environ []string) []string {
 	env := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.Index(pair, "=") <= 0 })
 	env = mergeVariables(withoutVariables(env, slices.Concat(jobspec.AgentVariables, run.ServiceVariables(env))))
-	missing := func(name string) bool {
-		return !slices.ContainsFunc(env, func(pair string) bool { return variableName(pair) == name })
-	}
+	missing := func(name string) bool { return !hasVariable(env, name) }
 	setDefault := func(name, value string) {
 		if missing(name) {
 			env = append(env, name+"="+value)
@@ -79,6 +77,10 @@ func withDirectory(env []string, dir string) []string {
 func variableName(pair string) string {
 	name, _, _ := strings.Cut(pair, "=")
 	return name
+}
+
+func hasVariable(env []string, name string) bool {
+	return slices.ContainsFunc(env, func(pair string) bool { return variableName(pair) == name })
 }
 
 // withoutVariables removes the named variables, in place.
@@ -138,17 +140,26 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	return mergeVariables(env)
 }
 
+// withheldRefusal returns why a run with the environment env must not start, or "". A shell would replace a withheld
+// variable by nothing, which can turn the path of one directory into the path of its parent.
+func withheldRefusal(j *jobspec.Job, inherited, env []string) string {
+	if j.WithheldEnv == nil || j.Crontab != nil {
+		return ""
+	}
+	for _, name := range j.Command.RequiredVariables() {
+		if hasVariable(inherited, name) && !hasVariable(env, name) {
+			return "the command reads " + name + ", which counts as a secret of the agent and is withheld from other accounts: " + jobspec.WithheldHint(name)
+		}
+	}
+	return ""
+}
+
 // reportedEnvironment returns Event.Environ.
 func (active *activeRun) reportedEnvironment(host runHost) []string {
 	if !hasRunReports(active.job) || len(active.job.Environment) == 0 {
 		return nil
 	}
 	return active.environment(host, active.record.StartedAt)
-}
-
-// setsVariable reports whether the configuration of a job gives a value to a variable.
-func setsVariable(j *jobspec.Job, name string) bool {
-	return slices.ContainsFunc(j.Environment, func(v jobspec.EnvVar) bool { return v.Key == name })
 }
 
 // hasRunReports reports whether any outcome of a run is reported anywhere.

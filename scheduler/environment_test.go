@@ -5,6 +5,7 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,4 +145,30 @@ func TestNodeWithoutAVariableIsNotReadyForItsJob(t *testing.T) {
 	job := &jobspec.Job{Name: "reset", Environment: []jobspec.EnvVar{{Key: "TENANT", MissingSource: "DEMO_TENANT"}}}
 	lacks := FindLacks([]*jobspec.Job{job}, run.Obstacle)
 	assert.Equal(t, "variable TENANT: DEMO_TENANT is not set in the agent's environment", lacks["reset"])
+}
+
+func TestRunThatReadsAWithheldVariableIsRefused(t *testing.T) {
+	host := runHost{environ: []string{"CACHE_KEY=shop", "CACHE=/cache"}}
+	for name, c := range map[string]struct {
+		change    func(*jobspec.Job)
+		isRefused bool
+	}{
+		"withheld":           {func(*jobspec.Job) {}, true},
+		"same account":       {func(j *jobspec.Job) { j.WithheldEnv = nil }, false},
+		"passed on":          {func(j *jobspec.Job) { j.Environment = []jobspec.EnvVar{{Key: "CACHE_KEY"}} }, false},
+		"the agent lacks it": {func(j *jobspec.Job) { j.Command.Line = "x $CACHE $OTHER_KEY" }, false},
+		"machine's crontab":  {func(j *jobspec.Job) { j.Crontab = new(jobspec.Crontab) }, false},
+	} {
+		job := &jobspec.Job{Command: jobspec.Command{Line: "x $CACHE/$CACHE_KEY"}, WithheldEnv: []string{}}
+		c.change(job)
+		refusal := (&activeRun{job: job}).spec(host, time.Now()).Refusal
+		assert.Equal(t, c.isRefused, strings.Contains(refusal, "the command reads CACHE_KEY"), "%s: refusal %q", name, refusal)
+	}
+}
+
+func TestPasswordInTheCommandIsMasked(t *testing.T) {
+	job := &jobspec.Job{Command: jobspec.Command{Line: "curl https://app:long-password@host"}, MaskSecrets: true}
+	spec := (&activeRun{job: job}).spec(runHost{}, time.Now())
+	assert.Equal(t, []string{"long-password"}, spec.Secrets(), "secrets")
+	assert.True(t, spec.MaskUncaptured, "uncaptured output should be masked too")
 }

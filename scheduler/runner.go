@@ -78,7 +78,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		Nice:    job.Nice,
 		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
 
-		ResolvePWD: !setsVariable(job, "PWD"),
+		ResolvePWD: !job.SetsVariable("PWD"),
 
 		CaptureStdout: job.CaptureStdout || job.KeepStdout,
 		PlainStdout:   job.KeepStdout,
@@ -111,7 +111,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 	}
 	readFileVariables(job, &spec)
 	spec.Argv, spec.Env = job.Argv(spec.Env)
-	spec.Refusal = cmp.Or(active.valueError, spec.Refusal)
+	spec.Refusal = cmp.Or(active.valueError, spec.Refusal, withheldRefusal(job, host.environ, spec.Env))
 	return spec
 }
 

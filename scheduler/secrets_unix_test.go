@@ -90,7 +90,7 @@ func TestSecretsOfVariables(t *testing.T) {
 		{Key: "DSN", Value: "pg://app:part@db", Secrecy: jobspec.SecretAlways},
 	}}}
 	got := active.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=first-one", "DB_PASS=short"})
-	assert.Equal(t, []string{"first-one", "two", "third-one", "pg://app:part@db"}, got, "secrets")
+	assert.Equal(t, []string{"first-one", "two", "third-one", "pg://app:part@db", ":part@"}, got, "secrets")
 }
 
 // Only a run with a secret loses the direct connection to the agent's output.

@@ -101,7 +101,13 @@ jobs: [{name: a, command: "` + command + `", schedule: "@daily", user: alice}]
 
 func TestWarnOfWithheldVariableWithASecretName(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "x")
-	_, diags := loadFiles(t, testHost{root: true}, yamlFile(`jobs: [{name: a, command: "a $AWS_SECRET_ACCESS_KEY", schedule: "@daily", user: alice}]`))
+	cfg, diags := loadFiles(t, testHost{root: true}, yamlFile(`
+defaults: {user: alice}
+jobs:
+  - {name: a, command: "a $AWS_SECRET_ACCESS_KEY", schedule: "@daily"}
+  - {name: b, command: "b $AWS_SECRET_ACCESS_KEY", schedule: "@daily", environment: {AWS_SECRET_ACCESS_KEY: {fromEnvVar: AWS_SECRET_ACCESS_KEY}}}`))
+	assert.Contains(t, cfg.Jobs[0].WithheldVariables, "AWS_SECRET_ACCESS_KEY", "withheld variables")
+	assert.NotContains(t, cfg.Jobs[1].WithheldVariables, "AWS_SECRET_ACCESS_KEY", "withheld variables of the job that passes it on")
 	require.Len(t, diags, 1, "diagnostics")
 	assert.Contains(t, diags[0].Message, "does not inherit AWS_SECRET_ACCESS_KEY", "warning")
 }
@@ -151,7 +157,7 @@ export PATH=$PATH:/opt
 export E=1 F=2
 export OWN=file
 export P=file
-G="kept"
+G="plain"
 `})
 	got := map[string]string{}
 	for _, v := range cfg.Jobs[0].Environment {
@@ -159,7 +165,7 @@ G="kept"
 			got[v.Key] = v.Value
 		}
 	}
-	assert.Equal(t, map[string]string{"A": "1", "B": "two words", "C": "$c", "D": "", "OWN": "job", "P": "p", "G": `"kept"`}, got, "variables")
+	assert.Equal(t, map[string]string{"A": "1", "B": "two words", "C": "$c", "D": "", "OWN": "job", "P": "p", "G": "plain"}, got, "variables")
 	assert.Equal(t, "v1:832dd47ed41a9779fd07066e629f50311e021ae3e0d3d2b96f20c0db464e3b6f", cfg.JobSetID, "the ID that 0.10.0 prints")
 }
 

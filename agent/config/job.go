@@ -74,8 +74,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.mailCopiedEntry()
 	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
-		b.job.WithheldEnv = b.secretEnv
-		b.warnWithheld()
+		b.withholdSecrets()
 	}
 	b.warnServiceVariables()
 	return b.job

@@ -241,7 +241,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, mappingOf(pos{}, slices.Concat(all.entries, l.overridden)...))
-	l.jobs.withheldEnv = slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...)))
+	l.jobs.withheldEnv = slices.Compact(slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...))))
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)
 	l.readAlerts(all)

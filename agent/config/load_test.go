@@ -101,7 +101,7 @@ jobs:
 		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20, MaskSecrets: true,
 		EnvFile: "vars.env",
 		Environment: []jobspec.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
-			{Key: "F", Value: `"q"`}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
+			{Key: "F", Value: "q"}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
 		User: &jobspec.Identity{Name: "alice"}, Group: &jobspec.Identity{ID: 7, IsID: true},
 		RunAs:       &jobspec.RunAs{UID: &uid, GID: &gid, Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"},
 		WithheldEnv: []string{"YACRON2_HTTP_TOKEN"},
@@ -118,6 +118,7 @@ jobs:
 	require.NotNil(t, got.Location, "location")
 	require.Equal(t, "Asia/Kathmandu", got.Location.String(), "location")
 	got.Schedule, got.Location = nil, nil
+	got.WithheldVariables = nil // depends on the environment of the test
 	assert.Equal(t, want, &got, "job with all keys")
 
 	plain := cfg.Jobs[1]

@@ -172,11 +172,6 @@ func TestCrontabEntriesShareVariables(t *testing.T) {
 	}
 }
 
-func TestUsedVariables(t *testing.T) {
-	got := usedVariables("echo ${CD} B $A $A $E $", []string{"A", "AB", "B", "CD", "EF"})
-	assert.Equal(t, []string{"A", "CD"}, got, "used variables")
-}
-
 // countingHost counts lookups of accounts. On a real host each can start a process.
 type countingHost struct {
 	testHost

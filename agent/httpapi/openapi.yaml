@@ -2934,6 +2934,7 @@ components:
         captureStdout: {type: boolean}
         keepStdout: {type: boolean, description: "`history.keepStdout` stores the standard output, although `captureStdout` is false."}
         captureStderr: {type: boolean}
+        withheldVariables: {type: array, items: {type: string}, description: "The variables of the agent that the job does not inherit, because it runs as a different account. Absent if there are none."}
         utc: {type: boolean}
         timezone: {$ref: "#/components/schemas/StringOrNull"}
         running: {type: boolean}

@@ -53,6 +53,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Awaiting:      APIAwaiting(j.Awaiting),
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
+		WithheldVariables: j.Job.WithheldVariables,
 	}
 	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
 	out.Crontab = out.Host != "" && j.Job.Crontab != nil

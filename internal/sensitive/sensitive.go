@@ -28,8 +28,12 @@ var (
 	}
 	// ordinaryNames are well-known variables that hold a path.
 	ordinaryNames = []string{"PWD", "OLDPWD", "GOOGLE_APPLICATION_CREDENTIALS"}
-	// referenceEndings end the names of variables that say where a secret is.
-	referenceEndings = []string{"FILE", "FILENAME", "PATH", "_DIR", "_DIRECTORY", "_COMMAND", "_CMD", "_NAME", "KEY_ID"}
+	// harmlessEndings end the names of variables that say where a secret is, or that hold a setting.
+	harmlessEndings = []string{
+		"FILE", "FILENAME", "PATH", "_DIR", "_DIRECTORY", "_COMMAND", "_CMD", "_NAME", "KEY_ID",
+		"_PREFIX", "_TYPE", "_ALGORITHM", "_ENABLED", "_LENGTH", "_SIZE", "_COUNT", "_LIMIT",
+		"_TTL", "_TIMEOUT", "_EXPIRY", "_LIFETIME", "_SECONDS", "_MINUTES", "_HOURS", "_DAYS",
+	}
 )
 
 // Name reports whether a name suggests that its whole value may be a secret.
@@ -70,7 +74,7 @@ func ClearParts(name, value string) []string {
 // relevantWords returns the words of a name to which no exception applies.
 func relevantWords(name string) []string {
 	words := wordsOf(name)
-	if slices.Contains(ordinaryNames, name) || matchesAny(strings.HasSuffix, strings.Join(words, "_"), referenceEndings) {
+	if slices.Contains(ordinaryNames, name) || matchesAny(strings.HasSuffix, strings.Join(words, "_"), harmlessEndings) {
 		return nil
 	}
 	return slices.DeleteFunc(words, func(word string) bool { return slices.Contains(ordinaryWords, word) })

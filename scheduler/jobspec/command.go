@@ -71,7 +71,13 @@ func (c Command) Masked() Command {
 }
 
 // Secrets returns the texts to mask in output because they are the passwords of the command's URLs.
-func (c Command) Secrets() []string { return run.WithinURL(sensitive.URLPasswords(c.text())) }
+func (c Command) Secrets() []string {
+	passwords := sensitive.URLPasswords(c.text())
+	for i, password := range passwords {
+		passwords[i] = run.WithinURL(password)
+	}
+	return passwords
+}
 
 // text returns the line, or else the arguments, because they may contain a line for a shell too.
 func (c Command) text() string { return c.Line + strings.Join(c.Argv, " ") }

@@ -97,13 +97,15 @@ type Job struct {
 	User, Group *Identity
 	// WithheldEnv is set if the job runs under a different account. The job then inherits neither
 	// these variables of the agent nor the variables that SecretNames finds.
-	WithheldEnv      []string
-	RunAs            *RunAs   // If RunAs is nil, the job runs with the agent's user and group.
-	WorkingDirectory string   // If WorkingDirectory is "", the job inherits the agent's directory.
-	Nice             int      // See run.Spec.Nice.
-	MemoryLimit      int64    // MemoryLimit is in bytes, for all processes of a run together. 0 means no limit.
-	CPULimit         float64  // CPULimit is in cores. 0 means no limit.
-	Crontab          *Crontab // Crontab is set for the jobs of this machine's own crontabs.
+	WithheldEnv []string
+	// WithheldVariables lists the variables that the agent has and the job therefore lacks. It is only for display.
+	WithheldVariables []string `json:"-"`
+	RunAs             *RunAs   // If RunAs is nil, the job runs with the agent's user and group.
+	WorkingDirectory  string   // If WorkingDirectory is "", the job inherits the agent's directory.
+	Nice              int      // See run.Spec.Nice.
+	MemoryLimit       int64    // MemoryLimit is in bytes, for all processes of a run together. 0 means no limit.
+	CPULimit          float64  // CPULimit is in cores. 0 means no limit.
+	Crontab           *Crontab // Crontab is set for the jobs of this machine's own crontabs.
 
 	// EntryID identifies the command of an entry in a crontab among the configuration files. Unlike the entry's name,
 	// it does not depend on the line number. It is empty for all other jobs.

@@ -2,6 +2,7 @@ package jobspec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -63,9 +64,14 @@ func (v EnvVar) Masked() []string {
 	if v.Secrecy == SecretNever {
 		return nil
 	}
-	masked := append(run.LongEnoughToMask(v.Secrets()), run.WithinURL(sensitive.URLPasswords(v.Value))...)
-	if v.Secrecy == SecretAlways && v.Value != "" {
+	masked := run.LongEnoughToMask(v.Secrets())
+	if v.Secrecy == SecretAlways && v.Value != "" && run.TooShortToMask(v.Value) {
 		masked = append(masked, v.Value)
+	}
+	for _, password := range sensitive.URLPasswords(v.Value) {
+		if run.TooShortToMask(password) {
+			masked = append(masked, run.WithinURL(password))
+		}
 	}
 	return masked
 }
@@ -78,6 +84,16 @@ func SecretNames(environ []string) (names []string) {
 		}
 	}
 	return names
+}
+
+// SetsVariable reports whether the configuration of the job gives a value to a variable.
+func (j *Job) SetsVariable(name string) bool {
+	return slices.ContainsFunc(j.Environment, func(v EnvVar) bool { return v.Key == name })
+}
+
+// WithheldHint says what to do if a command requires a variable that is withheld from its job.
+func WithheldHint(name string) string {
+	return "pass it on in environment: {key: " + name + ", fromEnvVar: " + name + "}, or write ${" + name + "-} if the command does not need the agent's value"
 }
 
 // MissingValue returns why a run cannot start if the variable has a MissingSource, and otherwise "".

@@ -56,15 +56,13 @@ func TooShortToMask(secret string) bool {
 // LongEnoughToMask removes the texts that are TooShortToMask, in place.
 func LongEnoughToMask(texts []string) []string { return slices.DeleteFunc(texts, TooShortToMask) }
 
-// WithinURL turns the passwords of URLs into secrets, in place. A password that is TooShortToMask gets the delimiters that it
+// WithinURL returns the secret for the password of a URL. A password that is TooShortToMask gets the delimiters that it
 // has in its URL, so that it is masked only there.
-func WithinURL(passwords []string) []string {
-	for i, password := range passwords {
-		if TooShortToMask(password) {
-			passwords[i] = ":" + password + "@"
-		}
+func WithinURL(password string) string {
+	if TooShortToMask(password) {
+		return ":" + password + "@"
 	}
-	return passwords
+	return password
 }
 
 // maskFor returns the replacement of a secret, which keeps the delimiters that WithinURL adds.

@@ -686,6 +686,7 @@
  * @property {boolean} captureStdout
  * @property {boolean} [keepStdout]
  * @property {boolean} captureStderr
+ * @property {Array<string>} [withheldVariables]
  * @property {boolean} utc
  * @property {StringOrNull} timezone
  * @property {boolean} running
