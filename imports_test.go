@@ -128,7 +128,7 @@ var mayImport = map[string][]string{
 	"internal/boltfile":    {},
 	"internal/diskspace":   {},
 	"test/lib/openapi":     {},
-	"internal/readfile":    {},
+	"internal/readfile":    {"internal/safefile"},
 	"internal/version":     {},
 	"internal/pki":         {},
 	"internal/safefile":    {},

@@ -8,7 +8,7 @@ import (
 // readJobFile reads a file that a job refers to. Such a file is often in the directory of another account, which must
 // not get one of root's files by means of a link.
 func readJobFile(path string, limit int64) ([]byte, error) {
-	return readfile.RegularWith(safefile.OpenReadable, path, limit)
+	return readfile.Trusted(safefile.OpenReadable, path, limit)
 }
 
 // fileProblem says why a file that jobs refer to cannot be used.

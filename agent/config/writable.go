@@ -1,10 +1,10 @@
 package config
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // refusesWritable reports an error if the agent runs as root and every account can change a file.
@@ -27,34 +27,13 @@ func (r *fileReader) refusesWritable(src *source) bool {
 
 // writableByAll returns the file or parent directory through which every account can change a file, or "".
 func (d *disk) writableByAll(path string) string {
-	if found := d.writableOnPath(path); found != "" {
+	// The sticky bit protects the existing files, but every account can still add one for the agent to find.
+	isOpen := func(dir, file string) bool { return d.listed[dir] && !d.belongsToRoot(file) }
+	if found := safefile.WritableOnPath(path, d.stat, isOpen); found != "" {
 		return found
 	}
 	if target, err := filepath.EvalSymlinks(d.locate(path)); err == nil && target != d.locate(path) {
-		return d.writableOnPath(target)
-	}
-	return ""
-}
-
-// writableOnPath checks the parts of an absolute path from the top, as far as every account can reach them.
-func (d *disk) writableOnPath(path string) string {
-	parts := []string{path}
-	for p := path; p != filepath.Dir(p); p = filepath.Dir(p) {
-		parts = append(parts, filepath.Dir(p))
-	}
-	for _, part := range slices.Backward(parts) {
-		info, err := d.stat(part)
-		if err != nil || info.IsDir() && info.Mode()&0o001 == 0 {
-			return ""
-		}
-		// The sticky bit protects the existing files, but every account can still add one for the agent to find.
-		protected := info.Mode()&fs.ModeSticky != 0 && info.IsDir() && (!d.listed[part] || d.belongsToRoot(path))
-		if info.Mode()&0o002 == 0 || protected || !info.IsDir() && !info.Mode().IsRegular() {
-			continue
-		}
-		if message, _ := othersCanChange(part, info, false); message != "" { // which excludes a read-only mount
-			return part
-		}
+		return safefile.WritableOnPath(target, d.stat, isOpen)
 	}
 	return ""
 }

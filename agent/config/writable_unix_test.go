@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -87,6 +89,39 @@ func TestStartingAgentRefusesWritableFile(t *testing.T) {
 				assert.Contains(t, errs[0].Message, path, "message")
 				assert.Contains(t, errs[0].Hint, "chmod o-w "+path, "hint")
 			})
+		}
+	}
+}
+
+func TestWritableEnvFileStopsOnlyItsJob(t *testing.T) {
+	testutil.Root(t)
+	dir := reachableDirectory(t, map[string]string{
+		"a.yaml": fileWithJob("a"), "b.yaml": "jobs: [{name: b, command: x, schedule: '@daily', env_file: b.env}]", "b.env": "A=b",
+	}, map[string]fs.FileMode{"conf/b.env": 0o666})
+	cfg, diags := Load(Sources{Dirs: []string{dir}, Host: testHost{root: true}, Starting: true})
+	requireLoaded(t, cfg, diags)
+	assert.True(t, jobNamed(t, cfg, "a").Enabled, "the other job should be enabled")
+	assert.Contains(t, jobNamed(t, cfg, "b").DisabledReason, "chmod o-w "+filepath.Join(dir, "b.env"), "why the job is disabled")
+}
+
+func TestRootDoesNotUseWritableCredentials(t *testing.T) {
+	testutil.Root(t)
+	for name, c := range map[string]struct {
+		modes   map[string]fs.FileMode
+		refused bool
+	}{
+		"private":          {nil, false},
+		"file":             {map[string]fs.FileMode{"conf/secret": 0o666}, true},
+		"directory":        {map[string]fs.FileMode{"conf": 0o777}, true},
+		"sticky directory": {map[string]fs.FileMode{"conf": 0o777 | fs.ModeSticky}, false},
+	} {
+		link := filepath.Join(t.TempDir(), "link")
+		require.NoError(t, os.Symlink(filepath.Join(reachableDirectory(t, map[string]string{"secret": "x"}, c.modes), "secret"), link))
+		_, tokenErr := Secret{FromFile: link}.Resolve()
+		_, keyErr := readfile.Credential(link)
+		_, variableErr := new(jobspec.Job).ReadVariable(link)
+		for use, err := range map[string]error{"token": tokenErr, "key": keyErr, "variable": variableErr} {
+			assert.Equal(t, c.refused, err != nil, "%s: refusal of a %s, with the error %v", name, use, err)
 		}
 	}
 }

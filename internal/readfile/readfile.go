@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 const (
@@ -42,6 +44,17 @@ func RegularWith(open Opener, path string, limit int64) ([]byte, error) {
 		}
 		return read(open, path, limit)
 	})
+}
+
+// Trusted is RegularWith for a file that decides what a job does or who gets access. For root, it fails if every account
+// can change the file.
+func Trusted(open Opener, path string, limit int64) ([]byte, error) {
+	return RegularWith(func(path string) (*os.File, error) {
+		if err := safefile.CheckWriters(path); err != nil {
+			return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+		}
+		return open(path)
+	}, path, limit)
 }
 
 // Any is Regular for files of every kind but directories. It reads pipes up to their end.

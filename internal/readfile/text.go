@@ -1,6 +1,7 @@
 package readfile
 
 import (
+	"os"
 	"strings"
 	"unicode"
 
@@ -15,9 +16,9 @@ func UTF8(text []byte) []byte {
 	return text
 }
 
-// Credential returns the text of a regular file with a secret, certificates or a key, converted by UTF8.
+// Credential returns the text of a Trusted file with a secret, certificates or a key, converted by UTF8.
 func Credential(path string) ([]byte, error) {
-	text, err := Regular(path, MaxCredential)
+	text, err := Trusted(os.Open, path, MaxCredential)
 	return UTF8(text), err
 }
 

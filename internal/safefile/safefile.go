@@ -1,6 +1,7 @@
 // Package safefile keeps root from following symbolic links that other accounts have made. Such a link could
 // lead to any file. If the process is not root, only the usual file permissions apply. Start with [Check];
-// [Open], [OpenFile] and [MkdirAll] add that check to the functions of package os.
+// [Open], [OpenFile] and [MkdirAll] add that check to the functions of package os. [CheckWriters] keeps root from
+// trusting a file that every account can change.
 package safefile
 
 import (

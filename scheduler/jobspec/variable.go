@@ -112,7 +112,7 @@ func (j *Job) ReadVariable(path string) (string, error) {
 	if unprivileged {
 		open = safefile.Open
 	}
-	text, err := readfile.RegularWith(open, path, readfile.MaxCredential)
+	text, err := readfile.Trusted(open, path, readfile.MaxCredential)
 	if err != nil {
 		return "", err
 	}

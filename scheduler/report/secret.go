@@ -40,7 +40,7 @@ func (s Secret) resolveWith(open readfile.Opener) (string, error) {
 	case s.Value != "":
 		return s.Value, nil
 	case s.FromFile != "":
-		b, err := readfile.RegularWith(open, s.FromFile, readfile.MaxCredential)
+		b, err := readfile.Trusted(open, s.FromFile, readfile.MaxCredential)
 		if err != nil {
 			return "", err
 		}
