@@ -62,7 +62,7 @@ type Agent struct {
 	unpaused removedPauses
 
 	formerPeers formerPeers   // for the configuration in effect
-	peersLost   chan struct{} // schedules a check of formerPeers
+	peerCheck   chan struct{} // schedules a check of formerPeers
 
 	dataDirIsOptional      bool  // see dataDirAtStart
 	dataDirFailure         error // why the agent has given up its default data directory
@@ -114,7 +114,7 @@ func New(opts Options) (*Agent, error) {
 	}
 	a := &Agent{
 		base: b, seen: seen, leftover: left, formerPeers: peers, previous: previous, dataDirIsOptional: optional,
-		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1), peersLost: make(chan struct{}, 1),
+		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1), peerCheck: make(chan struct{}, 1),
 	}
 	if err := a.wireAndCheck(cfg); err != nil {
 		defer a.logs.Close()

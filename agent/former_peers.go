@@ -23,9 +23,12 @@ import (
 // A node with static peers that loses its cluster section would repeat the jobs of its cluster. It therefore remembers its
 // peers, and holds these jobs while any peer accepts connections. Unlike a member (see leaving.go), it cannot ask the peers
 // anything, because the section also named its certificate.
+//
+// A node with a lease backend cannot reach its peers at all. It remembers the other nodes that the store last listed as
+// running, and holds the jobs if there were any.
 
 const (
-	// peersFile lists the addresses of the static peers in the data directory. Deleting it releases the jobs.
+	// peersFile lists the peers in the data directory. Deleting it releases the jobs.
 	peersFile = "peers.json"
 	// peerDialLimit is how long a former peer may take to accept a connection.
 	peerDialLimit = 2 * time.Second
@@ -33,11 +36,37 @@ const (
 	peerCheckInterval = 3 * time.Second
 )
 
-// formerPeers describes the static peers with which this node has last elected a leader. The zero value has none.
+// peerList is the content of peersFile. At most one of the fields is set.
+type peerList struct {
+	addresses  []string // of static peers
+	leaseNodes []string // the names of the other nodes on a lease
+}
+
+// storedLeaseNodes is the stored form of peerList.leaseNodes. The addresses are stored as a plain array.
+type storedLeaseNodes struct {
+	Nodes []string `json:"lease_nodes"`
+}
+
+func (l peerList) isEmpty() bool { return len(l.addresses)+len(l.leaseNodes) == 0 }
+
+func (l peerList) equal(other peerList) bool {
+	return slices.Equal(l.addresses, other.addresses) && slices.Equal(l.leaseNodes, other.leaseNodes)
+}
+
+func (l peerList) encode() []byte {
+	var value any = l.addresses
+	if len(l.leaseNodes) > 0 {
+		value = storedLeaseNodes{l.leaseNodes}
+	}
+	data, _ := json.Marshal(value) // only strings
+	return data
+}
+
+// formerPeers describes the peers with which this node has last elected a leader. The zero value has none.
 type formerPeers struct {
-	addresses []string
-	file      string   // that contains the addresses; "" if they are only in memory
-	running   []string // the addresses for which jobs are held
+	peerList
+	file    string   // that contains the list; "" if the list is only in memory
+	running []string // the peers for which jobs are held
 }
 
 // storedPeers reads the list of an earlier agent. The dataDir may be "".
@@ -47,20 +76,26 @@ func storedPeers(dataDir string) formerPeers {
 	}
 	p := formerPeers{file: filepath.Join(dataDir, peersFile)}
 	data, err := readfile.Regular(p.file, config.MaxFileSize)
-	if err != nil || json.Unmarshal(data, &p.addresses) != nil {
+	var lease storedLeaseNodes
+	if err != nil || json.Unmarshal(data, &p.addresses) != nil && json.Unmarshal(data, &lease) != nil {
 		return formerPeers{}
 	}
+	p.leaseNodes = lease.Nodes
 	return p
 }
 
 // review finds the former peers that are running, if cfg has no cluster section.
 func (p formerPeers) review(ctx context.Context, opts Options, cfg *config.Config) formerPeers {
 	p.running = nil
-	if cfg.Cluster != nil || len(p.addresses) == 0 {
+	if cfg.Cluster != nil || p.isEmpty() {
 		return p
 	}
 	if p.wasDeleted() {
 		return formerPeers{}
+	}
+	if len(p.leaseNodes) > 0 {
+		p.running = p.leaseNodes
+		return p
 	}
 	dial := opts.rosterDialer()
 	if dial == nil {
@@ -94,7 +129,7 @@ func (p formerPeers) restrict(cfg *config.Config) *config.Config {
 	if !p.holds() {
 		return cfg
 	}
-	return cfg.WithClusterJobsHeld(p.file, "the cluster section is gone, but a former peer is still running")
+	return cfg.WithClusterJobsHeld(p.file, "the cluster section is gone, but a former peer may still be running")
 }
 
 // diagnostics reports that jobs are held, and says how to release them. Pass the configuration from before restrict.
@@ -106,42 +141,65 @@ func (p formerPeers) diagnostics(cfg *config.Config) config.Diagnostics {
 	if p.file != "" {
 		release = "delete " + p.file
 	}
+	cause := "former peers still accept connections"
+	if len(p.leaseNodes) > 0 {
+		cause = "other nodes were running when this node last reached its lease store"
+		release = "make sure that these nodes have stopped, and " + release
+	} else {
+		release = "stop these agents or " + release
+	}
 	return config.Diagnostics{{
 		Severity: config.Warning, Key: "cluster", Ignored: true,
-		Message: "there is no cluster section, but former peers still accept connections (" + strings.Join(p.running, ", ") + "): " +
+		Message: "there is no cluster section, but " + cause + " (" + strings.Join(p.running, ", ") + "): " +
 			"the agent does not run Leader jobs, PreferLeader jobs, or jobs that use a shared limit",
-		Hint: "restore the cluster section; or, to run all jobs here, stop these agents or " + release,
+		Hint: "restore the cluster section; or, to run all jobs here, " + release,
 	}}
 }
 
 // rememberPeers updates the list from the cluster section of the configuration in effect, or else starts to watch the peers.
 func (a *Agent) rememberPeers(c *config.Cluster) {
-	if c == nil {
-		notify.Send(a.peersLost)
+	if c == nil || c.Gossip == nil {
+		notify.Send(a.peerCheck)
 		return
 	}
-	var p formerPeers
-	if c.Gossip != nil && c.ElectLeader {
-		p.addresses = c.Gossip.Peers
+	var list peerList
+	if c.ElectLeader {
+		list.addresses = c.Gossip.Peers
 	}
-	isStored := a.formerPeers.file != "" || len(p.addresses) == 0
-	if isStored && slices.Equal(p.addresses, a.formerPeers.addresses) {
-		return
+	isStored := a.formerPeers.file != "" || list.isEmpty()
+	if !isStored || !list.equal(a.formerPeers.peerList) {
+		a.storePeers(list)
 	}
-	if a.durable() {
-		path := filepath.Join(a.dataInUse, peersFile)
-		data, _ := json.Marshal(p.addresses) // only strings
-		// A disk that hangs must not block the reload.
-		if _, err := readfile.Within(path, func() (any, error) { return nil, pki.WriteFile(path, data, 0o600) }); err != nil {
-			a.log.Warn("cannot store the addresses of the peers", "error", err)
-		} else {
-			p.file = path
-		}
-	}
-	a.formerPeers = p
 }
 
-// startPeerWatch holds and releases the jobs as former peers come and go. It is idle while there are none.
+// rememberLeaseNodes updates the list from the running lease backend, if there is one. The caller must hold a.change.
+func (a *Agent) rememberLeaseNodes() {
+	b := a.runningLease()
+	if b == nil {
+		return
+	}
+	nodes, known := b.OtherNodes()
+	if list := (peerList{leaseNodes: nodes}); known && !list.equal(a.formerPeers.peerList) {
+		a.storePeers(list)
+	}
+}
+
+func (a *Agent) storePeers(list peerList) {
+	a.formerPeers = formerPeers{peerList: list}
+	if !a.durable() {
+		return
+	}
+	path := filepath.Join(a.dataInUse, peersFile)
+	// A disk that hangs must not block the reload.
+	if _, err := readfile.Within(path, func() (any, error) { return nil, pki.WriteFile(path, list.encode(), 0o600) }); err != nil {
+		a.log.Warn("cannot store the list of the peers", "error", err)
+		return
+	}
+	a.formerPeers.file = path
+}
+
+// startPeerWatch holds and releases the jobs as former peers come and go, and follows the nodes on a lease. It is idle
+// while there are no such peers and no lease.
 func (a *Agent) startPeerWatch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -151,7 +209,7 @@ func (a *Agent) startPeerWatch() {
 			select {
 			case <-ctx.Done():
 				return
-			case <-a.peersLost:
+			case <-a.peerCheck:
 			}
 			if timing.Sleep(ctx, peerCheckInterval) == nil {
 				a.followFormerPeers(ctx)
@@ -162,6 +220,9 @@ func (a *Agent) startPeerWatch() {
 		cancel()
 		select {
 		case <-done:
+			a.change.Lock()
+			defer a.change.Unlock()
+			a.rememberLeaseNodes() // The other nodes may have stopped a moment ago.
 			return nil
 		case <-limit.Done():
 			return limit.Err()
@@ -173,12 +234,17 @@ func (a *Agent) startPeerWatch() {
 // files have become invalid.
 func (a *Agent) followFormerPeers(ctx context.Context) {
 	a.change.Lock()
+	a.rememberLeaseNodes()
 	before, cfg, status := a.formerPeers, a.config.Load(), a.loaded.Load()
 	a.change.Unlock()
-	if cfg.Cluster != nil || len(before.addresses) == 0 {
+	usesLease := cfg.Cluster != nil && cfg.Cluster.Gossip == nil
+	hasLostPeers := cfg.Cluster == nil && !before.isEmpty()
+	if usesLease || hasLostPeers {
+		notify.Send(a.peerCheck)
+	}
+	if !hasLostPeers {
 		return
 	}
-	notify.Send(a.peersLost)
 	now := before.review(ctx, a.opts, cfg)
 	if now.holds() == before.holds() || ctx.Err() != nil {
 		return

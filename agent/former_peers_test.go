@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -79,4 +80,42 @@ func TestReturnOfAFormerPeerHoldsTheJobsDespiteInvalidFiles(t *testing.T) {
 	listenAsPeer(t, peer.Addr().String())
 	a.followFormerPeers(t.Context())
 	a.wantEnabled(enabledHeld)
+}
+
+func TestLeaseNodeHoldsTheJobsUnlessItWasAlone(t *testing.T) {
+	t.Parallel()
+	section := onConsul(t)
+	start := func(name string) *testAgent {
+		return startNode(t, name, fmt.Sprintf("dataDir: %q\n%s", t.TempDir(), jobsOfEachPolicy), "", map[string]string{"cluster.yaml": section(name)})
+	}
+	awaitOthers := func(a *testAgent, want ...string) {
+		testutil.Await(t, "the other nodes of "+a.node(), func() bool {
+			nodes, known := a.runningLease().OtherNodes()
+			return known && slices.Equal(nodes, want)
+		})
+	}
+	removeSection := func(a *testAgent) { require.NoError(t, os.Remove(filepath.Join(a.dir, "cluster.yaml"))) }
+	a, b, c := start("a"), start("b"), start("c")
+
+	awaitOthers(c, "a", "b")
+	removeSection(c)
+	require.NoError(t, c.Reload(t.Context()))
+	c.wantEnabled(enabledHeld)
+	file := filepath.Join(c.DataDir(), peersFile)
+	assert.Contains(t, notInEffect(c.Agent), "(a, b)", "problems")
+	c.startAgain()
+	c.wantEnabled(enabledHeld)
+	require.NoError(t, os.Remove(file))
+	c.followFormerPeers(t.Context())
+	c.wantEnabled(enabledAlone)
+
+	awaitOthers(a, "b")
+	a.followFormerPeers(t.Context())
+	assert.Equal(t, []string{"b"}, storedPeers(a.DataDir()).leaseNodes, "nodes that a would remember after a crash")
+	require.NoError(t, b.Stop(t.Context()))
+	awaitOthers(a)
+	require.NoError(t, a.Stop(t.Context()))
+	removeSection(a)
+	a.startAgain()
+	a.wantEnabled(enabledAlone)
 }

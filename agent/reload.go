@@ -208,6 +208,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	if _, err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
 		return withDeletedFiles(err, old)
 	}
+	a.rememberLeaseNodes()
 	peers := a.formerPeers.review(ctx, a.opts, cfg)
 	cfg = peers.restrict(cfg)
 	web, err := httpapi.NewSettings(cfg.Web, node)

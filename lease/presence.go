@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -235,4 +236,13 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	defer m.mu.Unlock()
 	m.refreshView()
 	return m.presence.heard, m.presence.reachable
+}
+
+// OtherNodes returns the names of election.Lease.Others as of the last contact with the store. The boolean is false
+// until this process has read the heartbeats.
+func (m *Manager) OtherNodes() (names []string, known bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	others := m.presence.others(m.cfg.Identity.NodeName)
+	return lists.Map(others, func(c election.Candidate) string { return c.NodeName }), m.presence.following
 }
