@@ -1,0 +1,113 @@
+package jobfiles
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+)
+
+const areaPrefix = "yacron2-files-"
+
+// DefaultParents returns the directories for copies, in order of preference.
+//
+// The system does not clean /var/cache, and programs there may usually be executed, unlike in /run. systemd creates the
+// first directory for a service with CacheDirectory. /dev/shm is for containers with a read-only root.
+func DefaultParents() []string {
+	if runtime.GOOS == "windows" {
+		return []string{os.TempDir()}
+	}
+	return []string{"/var/cache/yacron2", "/var/cache", os.TempDir(), "/var/tmp", "/dev/shm"}
+}
+
+// area is the directory with the copies of one agent process.
+type area struct {
+	path   string
+	dir    *os.File    // holds the lock, which also keeps systemd-tmpfiles out
+	info   fs.FileInfo // of dir
+	copies int         // how many it has had
+
+	// newest has the last file that was written with each File.Sum.
+	newest map[string]placedFile
+}
+
+func newArea(parent string) (*area, error) {
+	parent, err := filepath.Abs(parent)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkParent(parent); err != nil {
+		return nil, err
+	}
+	a := &area{newest: map[string]placedFile{}}
+	if a.path, err = os.MkdirTemp(parent, areaPrefix); err != nil {
+		return nil, err
+	}
+	if a.dir, err = openLocked(a.path); err == nil {
+		a.info, err = a.dir.Stat()
+	}
+	if err == nil {
+		err = os.Chmod(a.path, 0o711) //nolint:gosec // Other accounts must reach their gates.
+	}
+	if err != nil {
+		a.close()
+		return nil, err
+	}
+	return a, nil
+}
+
+// isInPlace reports whether the path still leads to the area. Once an area in /tmp is deleted, any account can create a
+// directory with its name.
+func (a *area) isInPlace() bool {
+	info, err := os.Lstat(a.path)
+	return err == nil && os.SameFile(info, a.info)
+}
+
+// close releases the lock, and removes the area if it is empty.
+func (a *area) close() {
+	a.dir.Close()
+	_ = os.Remove(a.path)
+}
+
+// removeLeftovers removes the areas that no agent has locked and no process uses. It reports whether processes still use
+// any such area.
+func removeLeftovers(parents []string) (remain bool) {
+	for _, parent := range parents {
+		entries, _ := os.ReadDir(parent) // Most parents do not exist on all systems.
+		for _, entry := range entries {
+			if !entry.IsDir() || !strings.HasPrefix(entry.Name(), areaPrefix) {
+				continue
+			}
+			path := filepath.Join(parent, entry.Name())
+			if !isAbandoned(path) {
+				continue
+			}
+			if isUsedByProcess(entry.Name()) {
+				remain = true
+			} else {
+				removeTree(path)
+			}
+		}
+	}
+	return remain
+}
+
+// removeTree is os.RemoveAll for read-only directories. It ignores errors, because a leftover does no harm.
+func removeTree(path string) {
+	if os.RemoveAll(path) == nil || os.Geteuid() == 0 {
+		return
+	}
+	_ = setDirModes(path, 0o700)
+	_ = os.RemoveAll(path)
+}
+
+// setDirModes sets the mode of a directory and of all directories below it.
+func setDirModes(top string, mode fs.FileMode) error {
+	return filepath.WalkDir(top, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		return os.Chmod(path, mode)
+	})
+}

@@ -1,0 +1,79 @@
+//go:build unix
+
+package jobfiles
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// checkParent returns an error if the agent is root, and the accounts of its jobs could not reach a copy below a
+// directory, or could replace it.
+func checkParent(parent string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	dir, err := filepath.EvalSymlinks(parent)
+	if err != nil {
+		return err
+	}
+	for ; dir != "/"; dir = filepath.Dir(dir) {
+		info, err := os.Stat(dir)
+		if err != nil {
+			return err
+		}
+		othersCanRename := !isOwn(info) || info.Mode()&0o022 != 0 && info.Mode()&fs.ModeSticky == 0
+		if othersCanRename || info.Mode()&0o001 == 0 {
+			return fmt.Errorf("all accounts must be able to enter %s, and only root to replace its files", dir)
+		}
+	}
+	return nil
+}
+
+func isOwn(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && int(stat.Uid) == os.Geteuid()
+}
+
+// openLocked opens a directory, and holds a lock on it until the result is closed.
+func openLocked(path string) (*os.File, error) {
+	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		dir.Close()
+		return nil, err
+	}
+	return dir, nil
+}
+
+// isAbandoned reports whether an area belongs to this account, and its agent has ended.
+func isAbandoned(path string) bool {
+	info, err := os.Lstat(path)
+	if err != nil || !isOwn(info) || info.Mode()&0o001 == 0 { // newArea sets that bit only after it has the lock.
+		return false
+	}
+	dir, err := openLocked(path)
+	if err != nil {
+		return false
+	}
+	dir.Close()
+	return true
+}
+
+// admit lets one further account enter a gate. Without access control lists, the account must own the gate. It can then
+// replace the whole copy, which only affects its own runs, and which isIntact notices.
+func admit(gate string, uid int) error {
+	err := allowByACL(gate, uid)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return errors.Join(os.Chmod(gate, 0o500), os.Chown(gate, uid, -1)) //nolint:gosec // a directory
+	}
+	return err
+}

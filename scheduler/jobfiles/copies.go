@@ -1,0 +1,307 @@
+package jobfiles
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+const (
+	// retryEvery is the pause before the next attempt to make a copy.
+	retryEvery = 5 * time.Second
+	// sweepEvery is the pause before the next look at leftovers that were still in use.
+	sweepEvery = time.Minute
+)
+
+var errClosed = errors.New("the agent is stopping")
+
+// Need names a copy.
+type Need struct {
+	Set       *Set
+	Generated *File // a further file that the agent has derived from the Set, or nil
+	UID       int   // of the account that runs the job
+}
+
+type key struct {
+	set, generated string
+	uid            int
+}
+
+func (n Need) key() key {
+	k := key{set: n.Set.Sum, uid: n.UID}
+	if n.Generated != nil {
+		k.generated = n.Generated.Name + "\x00" + n.Generated.Sum
+	}
+	return k
+}
+
+func (n Need) files() []*File {
+	if n.Generated == nil {
+		return n.Set.Files
+	}
+	// The file replaces any file with the same name.
+	others := slices.DeleteFunc(slices.Clone(n.Set.Files), func(f *File) bool { return f.Name == n.Generated.Name })
+	return append(others, n.Generated)
+}
+
+// Copies makes and removes the copies of one agent. Its methods are safe for concurrent use.
+type Copies struct {
+	parents []string
+	wake    chan struct{}
+
+	// disk is held while copies are made or removed. It is locked before mu.
+	disk   sync.Mutex
+	areas  map[string]*area // by parent
+	closed bool
+
+	mu       sync.Mutex
+	wanted   map[key]Need
+	current  map[key]*Copy // the copy that the next run gets
+	users    map[*Copy]int // has every copy on the disk, with the number of its runs
+	failures map[key]error
+	adopted  int // see HoldLeftovers
+}
+
+// NewCopies returns Copies that use the first of the parent directories that works. See DefaultParents.
+func NewCopies(parents []string) *Copies {
+	return &Copies{
+		parents: parents, wake: make(chan struct{}, 1), areas: map[string]*area{},
+		current: map[key]*Copy{}, users: map[*Copy]int{}, failures: map[key]error{},
+	}
+}
+
+// Keep names the copies that the present jobs need. It does not wait for the disk: Maintain makes these copies, and
+// removes all others as soon as no run uses them.
+func (c *Copies) Keep(needs []Need) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.wanted = make(map[key]Need, len(needs))
+	for _, n := range needs {
+		c.wanted[n.key()] = n
+	}
+	notify.Send(c.wake)
+}
+
+// Acquire returns a copy, which stays until release is called. It makes the copy if it is missing or damaged.
+func (c *Copies) Acquire(n Need) (_ *Copy, release func(), err error) {
+	found := c.useCurrent(n)
+	if found == nil {
+		if found, err = c.useNew(n); err != nil {
+			return nil, nil, err
+		}
+	}
+	return found, func() { c.release(found) }, nil
+}
+
+// useCurrent adds a user to an existing copy. It returns nil if there is no intact copy.
+func (c *Copies) useCurrent(n Need) *Copy {
+	c.mu.Lock()
+	found := c.current[n.key()]
+	if found != nil {
+		c.users[found]++
+	}
+	c.mu.Unlock()
+
+	if found != nil && !found.isIntact() {
+		c.mu.Lock()
+		if c.current[found.key] == found {
+			delete(c.current, found.key)
+		}
+		c.mu.Unlock()
+		c.release(found)
+		return nil
+	}
+	return found
+}
+
+// useNew makes a copy with one user.
+func (c *Copies) useNew(n Need) (*Copy, error) {
+	c.disk.Lock()
+	defer c.disk.Unlock()
+	if found := c.useCurrent(n); found != nil { // Another caller has made it meanwhile.
+		return found, nil
+	}
+	made, err := c.write(n)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		err = fmt.Errorf("the job's files cannot be copied: %w", err)
+		if c.failures[n.key()] == nil {
+			notify.Send(c.wake) // Maintain keeps trying.
+		}
+		c.failures[n.key()] = err
+		return nil, err
+	}
+	delete(c.failures, n.key())
+	c.current[made.key] = made
+	c.users[made] = 1
+	return made, nil
+}
+
+// write tries each parent. Its error has the cause for each parent that exists.
+func (c *Copies) write(n Need) (*Copy, error) {
+	if c.closed {
+		return nil, errClosed
+	}
+	var causes []string
+	for _, parent := range c.parents {
+		made, err := c.writeBelow(parent, n)
+		if err == nil {
+			return made, nil
+		}
+		if !errors.Is(err, os.ErrNotExist) {
+			causes = append(causes, parent+": "+cause(err).Error())
+		}
+	}
+	return nil, errors.New(cmp.Or(strings.Join(causes, "; "), "there is no directory for temporary files"))
+}
+
+// cause removes the random path from an error, so that repeated attempts give the same text.
+func cause(err error) error {
+	if e, ok := errors.AsType[*os.PathError](err); ok {
+		return e.Err
+	}
+	return err
+}
+
+func (c *Copies) writeBelow(parent string, n Need) (*Copy, error) {
+	if a := c.areas[parent]; a != nil && !a.isInPlace() {
+		a.close()
+		delete(c.areas, parent)
+	}
+	if c.areas[parent] == nil {
+		a, err := newArea(parent)
+		if err != nil {
+			return nil, err
+		}
+		c.areas[parent] = a
+	}
+	return c.areas[parent].write(n)
+}
+
+func (c *Copies) release(used *Copy) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.users[used]--
+	if c.isUnused(used) {
+		notify.Send(c.wake)
+	}
+}
+
+// isUnused reports whether neither a run nor a present job needs a copy. mu is held.
+func (c *Copies) isUnused(made *Copy) bool {
+	_, isWanted := c.wanted[made.key]
+	return c.users[made] == 0 && (!isWanted || c.current[made.key] != made)
+}
+
+// Failure returns the error of the last attempt to make a copy, or nil. It does not wait for the disk.
+func (c *Copies) Failure(n Need) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.failures[n.key()]
+}
+
+// HoldLeftovers keeps the copies of earlier agents until release is called. It is for a run that this agent has taken
+// over, whose processes may have dropped the Variable by which leftovers are otherwise known to be in use.
+func (c *Copies) HoldLeftovers() (release func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.adopted++
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.adopted--
+		notify.Send(c.wake)
+	}
+}
+
+// Maintain makes the copies that Keep names, and removes unused copies and leftovers, until ctx ends.
+func (c *Copies) Maintain(ctx context.Context) {
+	hasLeftovers := true
+	for {
+		isComplete := c.makeWanted(ctx)
+		c.removeUnused()
+		hasLeftovers = hasLeftovers && (c.holdsLeftovers() || removeLeftovers(c.parents))
+
+		var again <-chan time.Time
+		if !isComplete {
+			again = time.After(retryEvery)
+		} else if hasLeftovers {
+			again = time.After(sweepEvery)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.wake:
+		case <-again:
+		}
+	}
+}
+
+func (c *Copies) holdsLeftovers() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.adopted > 0
+}
+
+// makeWanted reports whether all wanted copies exist afterwards.
+func (c *Copies) makeWanted(ctx context.Context) (isComplete bool) {
+	c.mu.Lock()
+	maps.DeleteFunc(c.failures, func(k key, _ error) bool { return c.wanted[k].Set == nil })
+	missing := slices.DeleteFunc(slices.Collect(maps.Values(c.wanted)), func(n Need) bool { return c.current[n.key()] != nil })
+	c.mu.Unlock()
+
+	isComplete = true
+	for _, n := range missing {
+		if ctx.Err() != nil {
+			return false
+		}
+		if made, err := c.useNew(n); err == nil {
+			c.release(made)
+		} else {
+			isComplete = false
+		}
+	}
+	return isComplete
+}
+
+func (c *Copies) removeUnused() {
+	c.disk.Lock()
+	defer c.disk.Unlock()
+	c.mu.Lock()
+	unused := slices.DeleteFunc(slices.Collect(maps.Keys(c.users)), func(made *Copy) bool { return !c.isUnused(made) })
+	for _, made := range unused {
+		delete(c.users, made)
+		if c.current[made.key] == made {
+			delete(c.current, made.key)
+		}
+	}
+	c.mu.Unlock()
+
+	for _, made := range unused {
+		made.remove()
+	}
+}
+
+// Close removes all copies, except those of runs that outlive this agent. Those copies become leftovers.
+func (c *Copies) Close() {
+	c.Keep(nil)
+	c.removeUnused()
+	c.disk.Lock()
+	defer c.disk.Unlock()
+	for _, a := range c.areas {
+		a.close()
+	}
+	clear(c.areas)
+	c.closed = true
+}
