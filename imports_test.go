@@ -35,7 +35,7 @@ var mayImport = map[string][]string{
 		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
 		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind", "internal/errortext",
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
-		"internal/safefile", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
+		"internal/safefile", "internal/sensitive", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
 		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",
 		"scheduler/valuefile", "ui",
 	},
@@ -57,7 +57,7 @@ var mayImport = map[string][]string{
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"internal/jobset", "agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "scheduler/run", "scheduler/run/stdio", "internal/safefile", "internal/clip"},
-	"agent/readiness":   {"election", "scheduler", "scheduler/jobspec", "scheduler/run", "internal/timing"},
+	"agent/readiness":   {"election", "scheduler", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/timing", "internal/pki"},
@@ -72,7 +72,7 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile"},
+	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -93,7 +93,8 @@ var mayImport = map[string][]string{
 	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/lists", "internal/timing"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
 
-	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
+	"scheduler/jobfiles":  {"internal/notify"},
+	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/jobfiles", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
 	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/diskspace", "internal/readfile"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},

@@ -24,6 +24,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 )
 
 // Agent is one yacron2 process. It owns the life cycle of its parts, which are listed in the order in which wire
@@ -38,6 +39,7 @@ type Agent struct {
 	drains     *drain.List
 	readiness  *readiness.Monitor
 	preflight  *readiness.Preflight
+	copies     *jobfiles.Copies
 	hostJobs   *hostjobs.Publisher
 	replicator *replication.Replicator
 	guard      *confine.Guard

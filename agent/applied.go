@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
@@ -14,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -93,7 +95,21 @@ func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnost
 	}
 	s := a.reloadSources(a.members)
 	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
+	s.Lacks = a.lacks
 	return a.loadNext(s)
+}
+
+// lacks supplies config.Sources.Lacks. It finds nothing if a mount hangs, because that must not hold up a version.
+func (a applyAdapter) lacks(jobs []*jobspec.Job) map[string]string {
+	const limit = 2 * time.Second
+	found := make(chan election.Lacks, 1)
+	go func() { found <- scheduler.FindLacks(jobs, a.opts.obstacle) }()
+	select {
+	case lacks := <-found:
+		return lacks
+	case <-time.After(limit):
+		return nil
+	}
 }
 
 func (a applyAdapter) clusterID() string {

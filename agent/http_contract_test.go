@@ -181,6 +181,7 @@ func (x *contractRun) answers() {
 		{"GET", slash + "/next?n=0", asJSON, "", 400, mediaJSON, `{"error":"n must be`},
 		{"GET", "/jobs/none/next", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"GET", slash + "/definition", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","file":"`},
+		{"GET", slash + "/file?path=none", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"GET", "/jobs/none/definition", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"GET", "/schedule/next?schedule=@daily&timezone=Europe/Berlin&n=2", nil, "", 200, mediaJSON, `{"schedule":"@daily","canonical":"0 0 0 * * * *","timezone":"Europe/Berlin","firings":[{"at":"`},
 		{"GET", "/schedule/next?schedule=@reboot", nil, "", 200, mediaJSON, `{"schedule":"@reboot","canonical":"@reboot","timezone":"UTC","firings":[],"warnings":[],"jobs":["boot"],"jobs_total":1}`},

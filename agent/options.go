@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -58,6 +59,7 @@ type Options struct {
 	// For tests:
 	now        func() time.Time                // the wall clock that peers see; nil means the real clock
 	wrapAPI    func(http.Handler) http.Handler // optional
+	copyDirs   []string                        // replaces jobfiles.DefaultParents
 	maxStreams int                             // the limit on open event streams; 0 means the default
 }
 
@@ -67,6 +69,17 @@ func (o Options) rosterDialer() roster.Dialer {
 		return nil
 	}
 	return o.Machine.Dial
+}
+
+// copyParents returns the directories for the copies of the jobs' files. A simulated machine has none.
+func (o Options) copyParents() []string {
+	if o.Machine != nil {
+		return nil
+	}
+	if o.copyDirs != nil {
+		return o.copyDirs
+	}
+	return jobfiles.DefaultParents()
 }
 
 // obstacle calls run.Obstacle, or its replacement in a simulation.

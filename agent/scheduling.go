@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -23,6 +24,7 @@ type schedulingConfig struct {
 	observe  func(scheduler.Event)
 
 	readiness *readiness.Monitor
+	copies    *jobfiles.Copies
 
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
@@ -41,6 +43,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		Stderr:  stderr,
 		TempDir: b.dataInUse,
 		Output:  c.storage.stored,
+		Files:   c.copies,
 
 		Now:      b.clock.Now,
 		ClockSet: watchClock(b, down),

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -63,9 +64,10 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	if err != nil {
 		return err
 	}
-	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
+	a.copies = jobfiles.NewCopies(a.opts.copyParents())
+	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Files: a.copies, Logger: a.logger("cluster")}
 	a.scheduling, err = newScheduling(a.base, schedulingConfig{
-		storage: a.storage, previous: a.previous, readiness: a.readiness,
+		storage: a.storage, previous: a.previous, readiness: a.readiness, copies: a.copies,
 		observe: a.observe, replicator: a.laterReplicator, alarms: a.laterAlarms,
 	}, &a.down)
 	if err != nil {
@@ -140,6 +142,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		Loaded:       func() inspect.LoadStatus { return *a.loaded.Load() },
 		JobFiles:     &a.jobFiles,
 		Preflight:    a.preflight.Lack,
+		Files:        a.copies,
 		Dispatcher:   a.dispatcher,
 		History:      a.history,
 		Archive:      a.archive,

@@ -62,6 +62,8 @@ type Job struct {
 	// Route names the route of onProblem that receives the job's problems, or is "" for onProblem.report. Only
 	// GET /jobs/{name} sets it, and only if the agent has routes and the job is not listed in onProblem.except.
 	Route *string `json:"route,omitempty"`
+	// Files lists the script and the other files that are part of the job, by name. Only GET /jobs/{name} sets it.
+	Files []JobFile `json:"files,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is the node that owns the job, or null (empty) if the job currently has no owner. It is

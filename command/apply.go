@@ -33,11 +33,12 @@ type applying struct {
 }
 
 func applyCommand(c *command) action {
-	c.describe("Change the jobs of all nodes", "[options] DIR", `
+	c.describe("Change the jobs of all nodes", "[options] DIR...", `
 Shows the plan for the jobs in DIR and asks for confirmation. Then signs the
 files with an SSH key and sends them to the connected agent. Each node checks
 the signature and the jobs. Either all nodes switch to the new jobs, or none
-does. The configuration of each node needs an apply section.
+does. The configuration of each node needs an apply section. Several directories
+are read as if they had been copied into one.
 
   yacron2 apply -dry-run DIR       let the nodes check the jobs, change nothing
   yacron2 apply -history           list the last 20 versions
@@ -88,7 +89,7 @@ Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 
 // checkUsage checks that the options fit together.
 func (a *applying) checkUsage() error {
-	modes := len(a.args)
+	modes := min(len(a.args), 1)
 	for _, given := range []bool{a.history, a.rollback != 0, a.flags.given("export")} {
 		if given {
 			modes++
@@ -173,7 +174,7 @@ func (a *applying) apply(ctx context.Context) error {
 	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result, p.warnings) }), failedIf(!result.Applied))
 }
 
-// propose reads the directory, or the version of -rollback.
+// propose reads the directories, or the version of -rollback.
 func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, err error) {
 	current, err := a.client.Definitions(ctx)
 	if err != nil {

@@ -100,13 +100,13 @@ func TestApplyFails(t *testing.T) {
 		err  string
 	}{
 		{nil, exitMisuse, "exactly one of"},
-		{[]string{one, one}, exitMisuse, "exactly one of"},
+		{[]string{"-key", ann, one, one}, exitFailed, "has the same path"},
 		{[]string{"-history", one}, exitMisuse, "exactly one of"},
 		{[]string{"-rollback=0"}, exitMisuse, "number of a version"},
 		{[]string{"-signers=x", one}, exitMisuse, "requires -rollback"},
 		{[]string{"-m", strings.Repeat("x", 501), one}, exitMisuse, "500 characters"},
 		{[]string{"-format=json", one}, exitMisuse, "requires -auto-approve"},
-		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, exitMisuse, "exactly one directory"},
+		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, exitMisuse, "must be a directory"},
 		{[]string{"-address", nobody, one}, exitFailed, "is it running?"},
 		{[]string{"-address", runningAgent(t, oneJob)[envAddress], one}, exitFailed, "no apply section"},
 		{[]string{"-cluster=staging", one}, exitFailed, `not in "staging"`},

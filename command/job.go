@@ -3,10 +3,12 @@ package command
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
@@ -29,8 +31,8 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 	})
 }
 
-// keysInSummary are the keys of a job that printJob shows, in addition to the labels.
-var keysInSummary = []string{"command", "schedule", "after", "description"}
+// keysInSummary are the keys of a job that printJob shows, in addition to the labels and the files.
+var keysInSummary = []string{"command", "script", "schedule", "after", "description"}
 
 // printDefinition prints the other keys of the job in the arguments.
 func (c *command) printDefinition(ctx context.Context) {
@@ -41,7 +43,8 @@ func (c *command) printDefinition(ctx context.Context) {
 	}
 	var rows [][2]string
 	for _, v := range d.Values {
-		if !slices.Contains(keysInSummary, v.Key) && !strings.HasPrefix(v.Key, "labels.") {
+		isListed := strings.HasPrefix(v.Key, "labels.") || strings.HasPrefix(v.Key, config.FileKeyPrefix)
+		if !slices.Contains(keysInSummary, v.Key) && !isListed {
 			rows = append(rows, labelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
 		}
 	}
@@ -50,6 +53,10 @@ func (c *command) printDefinition(ctx context.Context) {
 	}
 	c.printf("\nDefined in %s%s\n", plain(d.File), textIf(d.Line > 0, ":"+strconv.Itoa(d.Line)))
 	pairs(c.Stdout, rows)
+}
+
+func fileText(f api.JobFile) string {
+	return fmt.Sprintf("%s (%s, SHA-256 %.12s)", f.Name, count(f.Size, "byte"), f.SHA256)
 }
 
 // capturesText names the streams of a job that are stored.
@@ -64,7 +71,12 @@ func printJob(e Env, job *api.Job) {
 	add("Job", job.Name)
 	add("Formerly", strings.Join(job.FormerNames, ", "))
 	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
-	add("Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
+	label := "Command"
+	if slices.ContainsFunc(job.Files, func(f api.JobFile) bool { return f.Script }) {
+		label = "Script"
+	}
+	add(label, cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
+	add("Files", strings.Join(each(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))
 	add("State", stateText(job, e.Now()))

@@ -115,3 +115,23 @@ jobs:
 	run(t, nil, "job", "try", "-config-dir", dir, "announce").expect(t, exitFailed, nil, []string{"ROWS is required"})
 	run(t, nil, "job", "try", "-config-dir", dir, "announce", "-set", "ROWS=").expect(t, exitOK, []string{"[]\n"}, []string{"success"})
 }
+
+func TestResultOfAScript(t *testing.T) {
+	const usesFiles = `. "${0%/*}/lib.sh"; test "$(cat "$YACRON2_FILES/lib.sh")" = code=7; test "$PWD" != "$YACRON2_FILES"; `
+	for name, c := range map[string]struct{ script, keys, want string }{
+		"an interpreter with an option":  {"#!/bin/sh -e\n" + usesFiles + `(exit $((code + $1))); exit 0`, "", "exited with code 9"},
+		"an interpreter without options": {"#!/usr/bin/env sh\n(exit 3) | cat; false; exit 0", "", "success, took"},
+		"the options of a command":       {usesFiles + `(exit $((code + $1))); exit 0`, "", "exited with code 9"},
+		"a pipeline":                     {usesFiles + `(exit $((code + $1))) | cat; exit 0`, "", "exited with code 9"},
+		"a pipeline that ends in head":   {usesFiles + `yes | head -n 1; (exit $((code + $1))) | cat; exit 0`, "", "exited with code 9"},
+		"the job's shell":                {"(exit 3) | cat; false; exit $1", ", shell: /bin/sh", "exited with code 2"},
+		"a missing interpreter":          {"#!/nowhere/python\n", "", "program /nowhere/python not found"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := triedDir(t, "script: [run, 2], files: [lib.sh]"+c.keys)
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "run"), []byte(c.script), 0o600))
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "lib.sh"), []byte("code=7"), 0o600))
+			assert.Contains(t, run(t, nil, "job", "try", "-config-dir", dir, "it").err, c.want, "verdict")
+		})
+	}
+}

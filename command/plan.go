@@ -22,8 +22,9 @@ Compares the jobs in a directory, or in files, with those of the connected
 agent. Lists the jobs that would be added, changed or removed, how their next
 firings would move, what work would be dropped, and which pauses, silences and
 problems would end. Nothing is sent to the agent.
-For a value with several lines, such as a script, it shows the changed lines, or
-both versions in full if they have more than 2,000 lines.
+For a value with several lines, it shows the changed lines, or both versions in
+full if they have more than 2,000 lines. With the scope admin, it also shows the
+changed lines of scripts and files. Otherwise it shows their sizes.
 
 It also shows changes of onProblem and heartbeat, the jobs whose alerts move to
 a different route, and the routes that match no job.
@@ -98,12 +99,14 @@ func (c *command) defineApplied(current *api.Definitions, sources config.Sources
 	return jobs, nil
 }
 
-// pack reads the directory that is the command's argument, as a version to apply.
+// pack reads the directories that are the command's arguments, as a version to apply.
 func (c *command) pack(sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
-	if info, err := os.Stat(c.args[0]); len(c.args) > 1 || err == nil && !info.IsDir() {
-		return nil, nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
+	for _, path := range c.args {
+		if info, err := os.Stat(path); err == nil && !info.IsDir() {
+			return nil, nil, nil, usagef("%s must be a directory, because the agent has an apply section", path)
+		}
 	}
-	bundle, jobs, diags := config.Pack(c.args[0], sources)
+	bundle, jobs, diags := config.Pack(c.args, sources)
 	_ = diags.LeftOut().Render(c.Stderr)
 	return bundle, jobs, diags, diagnosed(c.Env, diags)
 }
@@ -186,6 +189,8 @@ type keyChange struct {
 	Key    string  `json:"key"`
 	Before *string `json:"before"`
 	After  *string `json:"after"`
+	// Lines is the lineDifference of a file. Before and After are then the sizes of the file.
+	Lines []string `json:"lines,omitempty"`
 }
 
 // plan compares jobs with those of the agent, and warns about what the result leaves out.
@@ -207,6 +212,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
+	c.addFileDifferences(ctx, &p, jobs)
 	c.planAlerts(&p, current, jobs, alerts)
 	if p.Uncompared > 0 {
 		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
@@ -271,16 +277,16 @@ func (p *plan) compareKeys(before, after []api.DefinedValue) (changes []keyChang
 		delete(unset, v.Key)
 		switch {
 		case old == nil:
-			changes = append(changes, keyChange{v.Key, nil, &v.Text})
+			changes = append(changes, keyChange{Key: v.Key, After: &v.Text})
 		case old.Secret && old.Sum == "" && old.Text == v.Text:
 			p.Uncompared++
 		case old.Sum != v.Sum || v.Sum == "" && old.Text != v.Text:
-			changes = append(changes, keyChange{v.Key, &old.Text, &v.Text})
+			changes = append(changes, keyChange{Key: v.Key, Before: &old.Text, After: &v.Text})
 		}
 	}
 	for _, v := range before {
 		if unset[v.Key] != nil {
-			changes = append(changes, keyChange{v.Key, &v.Text, nil})
+			changes = append(changes, keyChange{Key: v.Key, Before: &v.Text})
 		}
 	}
 	return changes
@@ -331,6 +337,8 @@ func printKeys(e Env, keys []keyChange, isNew bool) {
 	for _, k := range keys {
 		before, after := settingText(k.Before), settingText(k.After)
 		switch {
+		case k.Lines != nil:
+			printDifference(e, k.Key, k.Lines)
 		case k.hasSeveralLines():
 			printLineDifference(e, k)
 		case isNew:

@@ -13,6 +13,8 @@ const (
 	contextLines = 2
 	// maxComparedLines limits the search for unchanged lines, which can take quadratic time.
 	maxComparedLines = 2000
+	// maxComparedFileLines limits the part of a file from its first to its last change.
+	maxComparedFileLines = 5000
 )
 
 // escapedBreaks starts a new line after each escaped line break in a quoted text.
@@ -29,8 +31,10 @@ func (k keyChange) linesOf(value *string) []string {
 	if isArgumentList {
 		text = escapedBreaks.Replace(text)
 	}
-	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	return splitLines(text)
 }
+
+func splitLines(text string) []string { return strings.Split(strings.TrimSuffix(text, "\n"), "\n") }
 
 func (k keyChange) hasSeveralLines() bool {
 	return len(k.linesOf(k.Before)) > 1 || len(k.linesOf(k.After)) > 1
@@ -48,33 +52,45 @@ func printLineDifference(e Env, k keyChange) {
 		e.printf("    %s: (changed in %s)\n", plain(k.Key), where)
 		return
 	}
-	e.printf("    %s:\n", plain(k.Key))
 	if min(len(before), len(after)) > maxComparedLines {
-		printLines(e, "-", before)
-		printLines(e, "+", after)
+		printDifference(e, k.Key, append(signed("-", before), signed("+", after)...))
 		return
 	}
-	for _, group := range difflib.NewMatcher(before, after).GetGroupedOpCodes(contextLines) {
-		if first := group[0].J1; first > 0 {
-			e.printf("      @ line %d\n", first+1)
-		}
-		for _, op := range group {
-			if op.Tag == 'e' { // equal
-				printLines(e, " ", after[op.J1:op.J2])
-			} else {
-				printLines(e, "-", before[op.I1:op.I2])
-				printLines(e, "+", after[op.J1:op.J2])
-			}
-		}
+	printDifference(e, k.Key, lineDifference(before, after, 0))
+}
+
+func printDifference(e Env, key string, lines []string) {
+	e.printf("    %s:\n", plain(key))
+	for _, line := range lines {
+		e.printf("      %s\n", escapeControls(line))
 	}
 }
 
-// printLines prints lines after a sign. It quotes a line that ends with white space, which would be invisible.
-func printLines(e Env, sign string, lines []string) {
-	for _, line := range lines {
+// lineDifference returns the removed and added lines with their signs, and a few lines around them. skipped is the number
+// of lines that precede both lists.
+func lineDifference(before, after []string, skipped int) (lines []string) {
+	for _, group := range difflib.NewMatcher(before, after).GetGroupedOpCodes(contextLines) {
+		if first := skipped + group[0].J1; first > 0 {
+			lines = append(lines, "@ line "+strconv.Itoa(first+1))
+		}
+		for _, op := range group {
+			if op.Tag == 'e' { // equal
+				lines = append(lines, signed(" ", after[op.J1:op.J2])...)
+			} else {
+				lines = append(lines, signed("-", before[op.I1:op.I2])...)
+				lines = append(lines, signed("+", after[op.J1:op.J2])...)
+			}
+		}
+	}
+	return lines
+}
+
+// signed puts a sign before lines. It quotes a line that ends with white space, which would be invisible.
+func signed(sign string, lines []string) []string {
+	return each(lines, func(line string) string {
 		if strings.TrimRight(line, " \t") != line {
 			line = strconv.Quote(line)
 		}
-		e.printf("      %s %s\n", sign, escapeControls(line))
-	}
+		return sign + " " + line
+	})
 }

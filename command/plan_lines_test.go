@@ -51,7 +51,7 @@ func TestPlanShowsVeryLongValuesInFull(t *testing.T) {
 	before := strings.Repeat("same\n", maxComparedLines) + "old"
 	after := strings.Repeat("same\n", maxComparedLines) + "new"
 	var out strings.Builder
-	printLineDifference(Env{Stdout: &out}, keyChange{"command", &before, &after})
+	printLineDifference(Env{Stdout: &out}, keyChange{Key: "command", Before: &before, After: &after})
 	assert.Equal(t, maxComparedLines, strings.Count(out.String(), "- same"), "lines of the old value")
 	assert.Equal(t, maxComparedLines, strings.Count(out.String(), "+ same"), "lines of the new value")
 }

@@ -36,7 +36,7 @@ warning. Peers are not contacted.
 
 Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 	source := c.sourceFlags()
-	bundle := c.flags.Bool("bundle", false, "Check one directory as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
+	bundle := c.flags.Bool("bundle", false, "Check directories as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
 	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
 	strict := c.flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
 	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
@@ -117,13 +117,13 @@ func (c *command) validateAs(s *source, destination string, listen bool) (valida
 	return c.validateHost(s, listen)
 }
 
-// validateBundle checks a directory for apply.
+// validateBundle checks directories for apply.
 func (c *command) validateBundle(s *source) (validation, error) {
 	dirs := slices.Concat(s.ConfigDirs, c.args)
-	if len(dirs) != 1 || len(s.ConfigFiles) > 0 {
-		return validation{}, usagef("-bundle requires exactly one directory")
+	if len(dirs) == 0 || len(s.ConfigFiles) > 0 {
+		return validation{}, usagef("-bundle requires one or more directories")
 	}
-	_, jobs, diags := config.Pack(dirs[0], sourcesFor(&api.Definitions{}))
+	_, jobs, diags := config.Pack(dirs, sourcesFor(&api.Definitions{}))
 	result := newValidation(diags)
 	result.Jobs = len(jobs)
 	return result, nil

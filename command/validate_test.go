@@ -191,7 +191,7 @@ func TestValidateBundle(t *testing.T) {
 		r := run(t, nil, "validate", "-bundle", "-strict", configDir(t, map[string]string{c.file: c.text}))
 		assert.Equal(t, c.code, r.code, "exit code for %s with %q; stderr: %s", c.file, c.text, r.err)
 	}
-	run(t, nil, "validate", "-bundle").expect(t, exitMisuse, nil, []string{"exactly one directory"})
+	run(t, nil, "validate", "-bundle").expect(t, exitMisuse, nil, []string{"one or more directories"})
 }
 
 func TestCertificatesWithByteOrderMark(t *testing.T) {

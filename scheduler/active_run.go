@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -61,14 +62,16 @@ type cancellation struct {
 
 // activeRun is one run of a job, from its request or grant until its end is recorded.
 type activeRun struct {
-	tracked    *trackedJob
-	job        *jobspec.Job     // job is the definition at the time of the start.
-	record     history.Run      // record holds the fields that the records of the start and the end share.
-	bootSum    uint32           // See bootSumOf. An adopted process keeps the sum of its original job.
-	parameters []jobspec.EnvVar // A user has set these values.
-	received   []jobspec.EnvVar // These values come from earlier jobs.
-	valueError string           // valueError says why the run fails without starting, or is "".
-	unreadFile string           // unreadFile replaces record.OutputFile if no step reads the values.
+	tracked     *trackedJob
+	job         *jobspec.Job     // job is the definition at the time of the start.
+	record      history.Run      // record holds the fields that the records of the start and the end share.
+	bootSum     uint32           // See bootSumOf. An adopted process keeps the sum of its original job.
+	parameters  []jobspec.EnvVar // A user has set these values.
+	received    []jobspec.EnvVar // These values come from earlier jobs.
+	valueError  string           // valueError says why the run fails without starting, or is "".
+	unreadFile  string           // unreadFile replaces record.OutputFile if no step reads the values.
+	files       *jobfiles.Copy   // files is nil if the job has none, and for an adopted run.
+	releaseCopy func()           // See releaseFiles.
 	// startedWith is the environment of an adopted process or of a Trial. It is searched for secrets to mask.
 	startedWith []string
 

@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/store"
 )
@@ -43,6 +44,8 @@ type DispatcherConfig struct {
 	Archived func(ctx context.Context, jobs []string, firing time.Time) ([]history.Record, error)
 	// TempDir is the directory for very long lines of output, and for values that jobs write; "" means the system's.
 	TempDir string
+	// Files holds the copies of the jobs' files. The Dispatcher maintains and closes it. If it is nil, no copy can be made.
+	Files *jobfiles.Copies
 	// Synced reports whether this node has the records and pauses of all reachable nodes. It must not block,
 	// and may be nil without a cluster.
 	Synced func() bool
@@ -154,6 +157,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger())
 	cfg.Stdout = cmp.Or[io.Writer](cfg.Stdout, os.Stdout)
 	cfg.Stderr = cmp.Or[io.Writer](cfg.Stderr, os.Stderr)
+	cfg.Files = cmp.Or(cfg.Files, jobfiles.NewCopies(nil))
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/valuefile"
@@ -130,6 +131,9 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+cmp.Or(r.OutputFile, active.unreadFile, valuefile.Unavailable))
 	if !r.Firing.IsZero() {
 		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
+	}
+	if active.files != nil {
+		env = append(env, jobfiles.Variable+"="+active.files.Dir())
 	}
 	if r.Token != 0 {
 		env = append(env, "YACRON2_FENCING_TOKEN="+strconv.FormatUint(r.Token, 10))

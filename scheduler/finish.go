@@ -29,6 +29,7 @@ func (s *supervisor) finish(active *activeRun) {
 		s.awaitBurst(active)
 	}
 	active.collectValues(record)
+	active.releaseFiles()
 	active.output.Finish(record == nil || record.Outcome == history.Success || record.Code == history.NotReady && record.IsPoll())
 	environ := active.reportedEnvironment(s.runHost())
 	if s.cfg.BeforeEnd != nil {

@@ -174,6 +174,9 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	entry := s.left[r.Record.ID]
 	delete(s.left, r.Record.ID)
 	active.parameters = r.Parameters
+	if active.job.Crontab == nil { // A crontab entry never has files, and may run until the machine shuts down.
+		active.releaseCopy = s.cfg.Files.HoldLeftovers()
+	}
 	active.run, active.bootSum = entry.Run, entry.BootSum
 	active.limit, active.termination = entry.ContactLimit, entry.Termination
 	active.noRetry.Store(entry.NoRetry)

@@ -36,6 +36,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	d.manual.resubmit(d.runs.incoming)
 	go d.events.run(d.log)
 	d.workers.Go(func() { d.run(ctx) })
+	d.workers.Go(func() { d.cfg.Files.Maintain(d.ctx) })
 	return nil
 }
 
@@ -147,6 +148,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	d.mu.Unlock()
 	d.cancel()
 	d.workers.Wait()
+	d.cfg.Files.Close()
 	d.events.stop()
 	return err
 }

@@ -95,6 +95,9 @@ const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 // programsOf returns the programs that a job certainly needs. In a shell command, only a leading absolute path
 // counts, because any other word may be a function or a builtin.
 func programsOf(j *jobspec.Job) []string {
+	if j.Script != nil {
+		return j.ScriptPrograms()
+	}
 	argv, _ := j.Argv(nil)
 	programs := []string{argv[0]}
 	words := strings.Fields(j.Command.Line)

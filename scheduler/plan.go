@@ -80,6 +80,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	// This is done under mu, so that jobs and pauses change their names together.
 	d.history.SetEntries(crontabEntries(plan.Jobs))
 	d.history.Pauses.SetLabels(labelsByJob(plan.Jobs))
+	d.cfg.Files.Keep(filesNeeded(plan.Jobs))
 	d.plan.resolveNames(plan)
 	d.load(plan)
 }

@@ -51,11 +51,12 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*jobspec.Job) {
 }
 
 // updatedDefinition returns the definition that an open round uses after a reload. The definition takes over changes to
-// the shared limits, and a change from an approval to a command or back. It keeps its old dependencies, so
-// that the job cannot bypass an approval.
+// the shared limits. After a change from an approval to a command or back, or a change to the job's files, it takes over
+// all settings, because a new script may depend on them. It keeps its old dependencies, so that the job cannot bypass an
+// approval.
 func updatedDefinition(j, to *jobspec.Job) *jobspec.Job {
 	next := *j
-	if to.Approval != j.Approval {
+	if to.Approval != j.Approval || !to.Files.Equal(j.Files) {
 		next = *to
 		next.After, next.TriggerRule = j.After, j.TriggerRule
 	} else if slices.Equal(to.Uses, j.Uses) {

@@ -110,7 +110,11 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)
-	spec.Argv, spec.Env = job.Argv(spec.Env)
+	if active.files != nil && job.Script != nil {
+		spec.Argv, spec.Env = job.ScriptArgv(active.files.Path(job.Script.Name), spec.Env)
+	} else {
+		spec.Argv, spec.Env = job.Argv(spec.Env)
+	}
 	spec.Refusal = cmp.Or(active.valueError, spec.Refusal, withheldRefusal(job, host.environ, spec.Env))
 	return spec
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -41,6 +42,7 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 		return Event{}, err
 	}
 	active.record.OutputFile = active.createValueFile(t.host())
+	defer copyForTrial(active)()
 	active.process = run.Start(t.spec(active))
 	stop := context.AfterFunc(ctx, active.process.Cancel)
 	defer stop()
@@ -73,6 +75,7 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	}
 	active.record.OutputFile = active.createValueFile(t.host())
 	defer active.collectValues(nil)
+	defer copyForTrial(active)()
 	spec := t.spec(active)
 	if spec.Refusal != "" {
 		return nil, errors.New(spec.Refusal)
@@ -84,6 +87,16 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	}
 	slices.Sort(shown)
 	return shown, nil
+}
+
+// copyForTrial gives a trial the copy of its files, and returns a function that removes the copy.
+func copyForTrial(active *activeRun) (remove func()) {
+	copies := jobfiles.NewCopies(jobfiles.DefaultParents())
+	active.acquireFiles(copies)
+	return func() {
+		active.releaseFiles()
+		copies.Close()
+	}
 }
 
 func (t Trial) host() runHost {

@@ -66,6 +66,7 @@ func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
 			active.record.OutputFile = path
 			s.mu.Unlock()
 		}
+		active.acquireFiles(s.cfg.Files)
 		at := s.now()
 		spec := s.specOf(active, at)
 		spec.Abort = p.abort

@@ -44,7 +44,7 @@ func TestAppliedAlertsRefuseWrittenSecrets(t *testing.T) {
 		"onProblem: {report: {sentry: {dsn: {fromFile: /dsn}, extra: {password: hunter2hunter}}}}": "onProblem.report.sentry.extra.password",
 	} {
 		files := map[string]string{"a.yaml": text, "jobs.yaml": "jobs: []"}
-		_, _, diags := Pack(directoryWith(t, files), Sources{})
+		_, _, diags := Pack([]string{directoryWith(t, files)}, Sources{})
 		wantProblem(t, diags.Errors(), key+" contains a secret")
 		for _, d := range diags {
 			assert.NotContains(t, d.Source+d.Message, "hunter2", "diagnostic of %s", key)
@@ -52,7 +52,7 @@ func TestAppliedAlertsRefuseWrittenSecrets(t *testing.T) {
 		_, diags = loadApplied(t, "", false, files)
 		wantProblem(t, diags.Errors(), key+" contains a secret")
 	}
-	_, _, diags := Pack(directoryWith(t, map[string]string{"a.yaml": webhook + "{Accept: text/plain}}}}\njobs: []"}), Sources{})
+	_, _, diags := Pack([]string{directoryWith(t, map[string]string{"a.yaml": webhook + "{Accept: text/plain}}}}\njobs: []"})}, Sources{})
 	assert.Empty(t, diags, "diagnostics of a harmless header")
 }
 

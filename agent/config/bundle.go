@@ -2,13 +2,10 @@ package config
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,23 +34,30 @@ type Bundle struct {
 
 	WasInEffect bool // this node has loaded it before
 
-	disk *os.Root // while it is being packed: where missing files come from
-	size int64    // of the files that came from there
+	dirs []*os.Root // while it is being packed: where missing files come from
+	size int64      // of the files that came from there
 }
 
-// Pack reads the files of a directory as Load would, and what they include or name in except. Like Define, it
-// does not look at this machine. Of sources it uses Host and CheckTemplate. The results are nil if there are errors.
-func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
+// Pack reads the files of some directories as Load would if they were copied into one, and the files that those refer to.
+// Like Define, it does not look at this machine. Of sources it uses Host and CheckTemplate. The results are nil if there
+// are errors.
+func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	sources.RefuseAmbiguous = true
 	l := newPortableLoader(sources)
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
-		return nil, nil, l.result(pos{})
+	b := &Bundle{Name: dirs[0], Files: map[string][]byte{}}
+	var names []string
+	for _, dir := range dirs {
+		root, err := os.OpenRoot(dir)
+		if err != nil {
+			l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+			return nil, nil, l.result(pos{})
+		}
+		defer root.Close()
+		b.dirs = append(b.dirs, root)
+		names = append(names, l.files.configNames(dir)...)
 	}
-	defer root.Close()
-	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: root}
-	files := l.files.directory(dir, b)
+	slices.Sort(names)
+	files := lists.Map(names, func(name string) *file { return l.files.openBundled(b, name, nil) })
 	l.files.warnOfSkippedFiles()
 	if l.errors == 0 { // a broken file includes nothing
 		b.noteLeftOut(l.collector)
@@ -64,10 +68,10 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		if len(files) == 0 {
 			problem = "this directory has no files that end in .yaml, .yml, .hcl or .crontab"
 		}
-		l.fail(inFile(dir), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
+		l.fail(inFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
 	}
 	definitions, diags := l.define(files)
-	b.disk = nil
+	b.dirs = nil
 	if diags.HasErrors() {
 		return nil, nil, diags
 	}
@@ -84,7 +88,7 @@ func (b *Bundle) Define(sources Sources) ([]Definition, Diagnostics) {
 func (b *Bundle) read(name string, limit int) (text []byte, err error) {
 	text, ok := b.Files[name]
 	switch {
-	case !ok && b.disk == nil:
+	case !ok && b.dirs == nil:
 		return nil, fs.ErrNotExist
 	case !ok:
 		text, err = b.add(name)
@@ -93,40 +97,6 @@ func (b *Bundle) read(name string, limit int) (text []byte, err error) {
 		return nil, fmt.Errorf("it is larger than the limit of %d MiB", limit>>20)
 	}
 	return text, err
-}
-
-// add reads a file from the disk.
-func (b *Bundle) add(name string) ([]byte, error) {
-	info, err := b.disk.Stat(name) // opening a pipe would block
-	switch {
-	case err != nil && strings.Contains(err.Error(), "path escapes"): // package os does not export that error
-		return nil, errors.New("it is a symbolic link whose target is an absolute path or is outside the directory")
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, errors.New("it is not a regular file")
-	}
-	f, err := b.disk.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, MaxBundleSize-b.size+1))
-	if b.size += int64(len(text)); b.size > MaxBundleSize || len(b.Files) == MaxBundleFiles {
-		return nil, ErrBundleSize
-	}
-	b.Files[name] = text
-	return text, err
-}
-
-// readDir lists a directory on the disk. Any other file has no entries.
-func (b *Bundle) readDir(name string) ([]string, error) {
-	info, err := b.disk.Stat(name) // opening a pipe would block
-	if err != nil || !info.IsDir() {
-		return nil, err
-	}
-	entries, err := fs.ReadDir(b.disk.FS(), name)
-	return lists.Map(entries, fs.DirEntry.Name), err
 }
 
 // bundle reads the files at the top of a Bundle, by name.
@@ -162,16 +132,21 @@ func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
 }
 
 // shown returns the name of a file in messages.
-func (b *Bundle) shown(name string) string { return filepath.Join(b.Name, filepath.FromSlash(name)) }
+func (b *Bundle) shown(name string) string {
+	dir := b.Name
+	if found := b.dirsWith(name); len(found) > 0 {
+		dir = found[0].Name()
+	}
+	return filepath.Join(dir, filepath.FromSlash(name))
+}
 
 // within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
 // leaves the Bundle, and returns "" then.
 func within(out *collector, n *node, key string) string {
-	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
-	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
+	name, err := n.src.nameOf(n)
+	if err != nil {
 		out.fail(n.pos, key, key+": "+quote(sensitive.WithoutLogin(n.text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
-		return ""
 	}
 	return name
 }

@@ -20,7 +20,7 @@ func (b *Bundle) noteLeftOut(out *collector) {
 	for _, text := range b.Files {
 		packed[string(text)] = true
 	}
-	_ = fs.WalkDir(b.disk.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+	visit := func(name string, entry fs.DirEntry, err error) error {
 		hidden := name != "." && strings.HasPrefix(path.Base(name), ".")
 		if err != nil || hidden && entry.IsDir() {
 			return fs.SkipDir
@@ -36,7 +36,10 @@ func (b *Bundle) noteLeftOut(out *collector) {
 				Hint:    "add include: [" + quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
 		}
 		return nil
-	})
+	}
+	for _, dir := range b.dirs {
+		_ = fs.WalkDir(dir.FS(), ".", visit)
+	}
 }
 
 // LeftOut returns the notes of Pack about files whose jobs are not in the Bundle.

@@ -44,7 +44,7 @@ func TestPackTakesWhatTheJobsNeed(t *testing.T) {
 	}
 	all := maps.Clone(files)
 	all["secrets.env"], all["_unused.yaml"], all["sub/unused.yaml"] = "A=b", "", ""
-	b, jobs, diags := Pack(directoryWith(t, all), Sources{})
+	b, jobs, diags := Pack([]string{directoryWith(t, all)}, Sources{})
 	require.Empty(t, diags, "diagnostics of Pack")
 	if got, want := slices.Sorted(maps.Keys(b.Files)), slices.Sorted(maps.Keys(files)); !slices.Equal(got, want) {
 		t.Errorf("packed %q, want %q", got, want)
@@ -77,7 +77,7 @@ func TestBundleRejects(t *testing.T) {
 		fmt.Sprintf(bundledJob, ", env_file: a.env"):   "write its absolute path",
 	} {
 		files := map[string]string{"a.yaml": text, "_host.yaml": "startingDeadline: 0"}
-		_, _, diags := Pack(directoryWith(t, files), Sources{})
+		_, _, diags := Pack([]string{directoryWith(t, files)}, Sources{})
 		wantProblem(t, diags.Errors(), want)
 		_, diags = loadApplied(t, "", false, files)
 		wantProblem(t, diags.Errors(), want)
@@ -99,7 +99,7 @@ func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
 		if err := os.Symlink(target, filepath.Join(dir, "a.yaml")); err != nil {
 			t.Fatal(err)
 		}
-		b, _, diags := Pack(dir, Sources{})
+		b, _, diags := Pack([]string{dir}, Sources{})
 		if target != "sub/inside" {
 			wantProblem(t, diags.Errors(), "is outside the directory")
 			continue
@@ -111,10 +111,10 @@ func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
 
 func TestPackLimitsAndSecrets(t *testing.T) {
 	t.Parallel()
-	_, _, diags := Pack(directoryWith(t, map[string]string{"a.yaml": "#", "b.yaml": strings.Repeat("#", MaxBundleSize)}), Sources{})
+	_, _, diags := Pack([]string{directoryWith(t, map[string]string{"a.yaml": "#", "b.yaml": strings.Repeat("#", MaxBundleSize)})}, Sources{})
 	wantProblem(t, diags.Errors(), "limit of 16 MiB or 10000 files")
 
-	b, _, diags := Pack(directoryWith(t, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", environment: [{key: PASSWORD, value: hunter2}]")}), Sources{})
+	b, _, diags := Pack([]string{directoryWith(t, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", environment: [{key: PASSWORD, value: hunter2}]")})}, Sources{})
 	wantProblem(t, diags.Warnings(), "contains a secret")
 	require.NotNil(t, b, "a file with a secret should still be packed: %v", diags)
 	assert.NotContains(t, diags[0].Source, "hunter2", "excerpt in the warning")

@@ -212,9 +212,10 @@ func (c checker) mapping(n *node, f *field) bool {
 			ok = c.at(step{key: e.key}).check(e.value, k) && ok
 		}
 	}
+	isSet := func(key string) bool { return n.get(key) != nil }
 	var missing []string
 	for _, k := range f.keys {
-		if k.required && n.get(k.name) == nil && (k.instead == "" || n.get(k.instead) == nil) {
+		if k.required && !isSet(k.name) && !slices.ContainsFunc(k.instead, isSet) {
 			missing = append(missing, strconv.Quote(k.spelled(c.src.dialect)))
 		}
 	}

@@ -62,8 +62,10 @@ type Config struct {
 	ShutdownTimeout  time.Duration // 0: running jobs are awaited without limit
 
 	// Files are the absolute paths that the result of Load depends on: configuration files, listed
-	// directories, env_files, except files and secret files.
+	// directories, env_files, except files, secret files and the files of jobs.
 	Files []string
+	// PatternDirs holds the directories among Files in which a pattern looks for files.
+	PatternDirs map[string]bool
 
 	// JobFiles has the number of jobs in each of the host's configuration files that has jobs or is empty, by absolute path.
 	JobFiles map[string]int
@@ -73,6 +75,7 @@ type Config struct {
 
 	inputs      inputFiles
 	lookups     lookups
+	largeFiles  map[string]largeFile // by absolute path
 	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
 	lackingFile []*jobspec.Job       // disabled because of a file, not of an account; see Sources.Starting
 }

@@ -24,6 +24,16 @@ type Definition struct {
 	Origin   Origin
 }
 
+// FileKeyPrefix begins the Key of a Setting that stands for one of the job's files. The name of the file follows.
+const FileKeyPrefix = "files."
+
+func sizeText(size int) string {
+	if size == 1 {
+		return "1 byte"
+	}
+	return strconv.Itoa(size) + " bytes"
+}
+
 // Setting is one key of a Definition.
 type Setting struct {
 	Key    string // such as onFailure.retry.jitter
@@ -92,7 +102,7 @@ func newPortableLoader(sources Sources) *loader {
 type inputFiles struct {
 	inline  []Inline
 	names   []string          // of the files that were not included
-	texts   map[string][]byte // by absolute path, also of includes and except files
+	texts   map[string][]byte // by absolute path, also of includes, except files and the files of jobs
 	bundle  *Bundle
 	project string // of bundle
 }
@@ -195,6 +205,9 @@ func (r rawJob) definition() Definition {
 	all := merged(r.defaults, r.own, jobKeys)
 	for _, k := range jobKeys.keys {
 		d.addKey(k, all.get(k.name))
+	}
+	for _, f := range r.job.Files.All() {
+		d.Settings = append(d.Settings, Setting{Key: FileKeyPrefix + f.Name, Text: sizeText(len(f.Content)), meaning: f.Sum})
 	}
 	if r.retain > 0 {
 		d.add("retainRuns", strconv.Itoa(r.retain), false)

@@ -12,16 +12,17 @@ import (
 
 // disk reads the files of one load. It records their paths, and warns about their permissions.
 type disk struct {
-	out       *collector
-	portable  bool              // nothing is looked up on this machine
-	texts     map[string][]byte // see inputFiles.texts
-	replay    bool              // texts replace the files
-	watched   map[string]bool   // becomes Config.Files
-	reading   func(path string) // Sources.Reading
-	safePaths map[string]bool   // see checkWriters
-	listed    map[string]bool   // the directories whose files are all read
-	staged    Staged
-	stats     memo[string, fs.FileInfo]
+	out         *collector
+	portable    bool              // nothing is looked up on this machine
+	texts       map[string][]byte // see inputFiles.texts
+	replay      bool              // texts replace the files
+	watched     map[string]bool   // becomes Config.Files
+	reading     func(path string) // Sources.Reading
+	safePaths   map[string]bool   // see checkWriters
+	listed      map[string]bool   // the directories whose files are all read
+	patternDirs map[string]bool   // becomes Config.PatternDirs
+	staged      Staged
+	stats       memo[string, fs.FileInfo]
 }
 
 func (d *disk) stat(path string) (fs.FileInfo, error) {

@@ -66,8 +66,16 @@ type rawJob struct {
 	inheritsNothing bool  // an entry of the machine's crontabs does not get the agent's environment
 }
 
-// directory reads the files of one directory, by name. Unless b is nil, they are packed into it.
-func (r *fileReader) directory(dir string, b *Bundle) []*file {
+// directory reads the files of one directory, by name.
+func (r *fileReader) directory(dir string) (files []*file) {
+	for _, name := range r.configNames(dir) {
+		files = append(files, r.open(filepath.Join(dir, name), readfile.Regular, nil))
+	}
+	return files
+}
+
+// configNames returns the sorted names of the files to load from a directory.
+func (r *fileReader) configNames(dir string) (loaded []string) {
 	r.disk.watch(dir)
 	r.disk.checkWriters(absolute(dir), true)
 	names, err := r.disk.names(dir)
@@ -75,7 +83,6 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 		r.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
-	var files []*file
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		switch {
@@ -86,11 +93,7 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 					"directories are not read recursively: rename this directory, or pass it on the command line")
 				continue
 			}
-			if b != nil {
-				files = append(files, r.openBundled(b, name, nil))
-			} else {
-				files = append(files, r.open(path, readfile.Regular, nil))
-			}
+			loaded = append(loaded, name)
 		case isConfigName(strings.ToLower(name)):
 			r.skipped = append(r.skipped, skippedFile{path, "this file is not read: the extension must be lower case", ""})
 		case filepath.Ext(name) == "":
@@ -99,7 +102,7 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 			}
 		}
 	}
-	return files
+	return loaded
 }
 
 // skippedFile is a file in a directory that seems to have jobs, but is not loaded because of its name.
@@ -172,7 +175,7 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 		return nil
 	}
 	info, err := r.disk.stat(path)
-	src := &source{name: name, path: path, text: text, public: err == nil && readableByAll(info) && !r.disk.portable}
+	src := &source{name: name, path: path, root: rootOf(path, include), text: text, public: err == nil && readableByAll(info) && !r.disk.portable}
 	if r.refusesWritable(src) {
 		r.files[path] = nil
 		return nil
@@ -191,7 +194,7 @@ func (r *fileReader) unreadable(src *source, include *node, err error) {
 	switch r.files[src.path] = nil; {
 	case errors.Is(err, ErrBundleSize):
 		r.exceeded(src, err.Error())
-	case include != nil:
+	case include != nil && !errors.As(err, new(duplicateError)):
 		r.fail(include.pos, "include", "cannot read "+src.name+": "+reason(err), "the path is relative to this file's directory")
 	default:
 		r.fail(inFile(src.name), "", "cannot read this file: "+reason(err), "")

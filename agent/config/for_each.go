@@ -220,6 +220,12 @@ func (x *expander) member(job rawJob, value *node) rawJob {
 			e.value.items[i] = x.substitute(n, v.key, value.text, sensitive.URLPasswords(n.text))
 		}
 	}
+	if e := job.own.find("script"); e != nil && len(e.value.items) > 1 {
+		e.value = e.value.clone()
+		for i, n := range e.value.items[1:] { // The jobs share the script itself.
+			e.value.items[i+1] = x.substitute(n, v.key, value.text, sensitive.URLPasswords(n.text))
+		}
+	}
 	variables := append(x.substituteInEnvironment(job, value.text), variable)
 	job.own.set(entry{"environment", v.pos, &node{kind: list, pos: v.pos, items: variables}})
 	x.familyOf[job.own.str("name")] = job.family.name

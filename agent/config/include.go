@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -47,11 +48,12 @@ func (r *fileReader) includeMatches(pattern *node) (files []*file) {
 	if pattern.src.bundle != nil && within(r.collector, pattern, "include") == "" {
 		return nil
 	}
-	matches, err := r.expand(pattern)
+	matches, err := r.expand(pattern, isIncludeOnly)
 	if err != nil {
 		r.fail(pattern.pos, "include", quote(pattern.text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
 		return nil
 	}
+	matches = slices.DeleteFunc(matches, func(file string) bool { return !isConfigName(path.Base(file)) })
 	if len(matches) == 0 {
 		r.note(pattern.pos, "include", "no file matches "+quote(pattern.text), "the pattern is relative to this file's directory")
 	}

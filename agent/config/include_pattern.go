@@ -18,9 +18,9 @@ const maxMatches = 10_000
 // isPattern reports whether a path has a wildcard. Without a *, the characters ? and [ belong to a file's name.
 func isPattern(text string) bool { return strings.Contains(text, "*") }
 
-// expand returns the paths of the configuration files that a pattern matches, in name order. They begin as the
-// pattern does.
-func (r *fileReader) expand(pattern *node) ([]string, error) {
+// expand returns the paths that a pattern matches, in name order. They begin as the pattern does. A hidden name matches
+// only a part of the pattern that is hidden too.
+func (r *fileReader) expand(pattern *node, hidden func(name string) bool) ([]string, error) {
 	text := filepath.ToSlash(pattern.text)
 	if strings.Contains(text, "**") {
 		return nil, errors.New("** is not supported")
@@ -39,7 +39,7 @@ func (r *fileReader) expand(pattern *node) ([]string, error) {
 				return nil, fmt.Errorf("cannot read %s: %s", dir, reason(err))
 			}
 			for _, name := range names {
-				if matchesElement(element, name) {
+				if isMatch, _ := path.Match(element, name); isMatch && hidden(name) == hidden(element) {
 					matches = append(matches, path.Join(dir, name))
 				}
 			}
@@ -49,14 +49,7 @@ func (r *fileReader) expand(pattern *node) ([]string, error) {
 		}
 		paths = matches
 	}
-	return slices.DeleteFunc(paths, func(file string) bool { return !isConfigName(path.Base(file)) }), nil
-}
-
-// matchesElement reports whether a name matches a valid part of a pattern. As in a directory, names that begin
-// with _ or a dot must be asked for.
-func matchesElement(element, name string) bool {
-	matches, _ := path.Match(element, name)
-	return matches && isIncludeOnly(name) == isIncludeOnly(element)
+	return paths, nil
 }
 
 // namesIn returns the sorted names in the directory that a value refers to; none if that is no directory.
@@ -64,7 +57,7 @@ func (r *fileReader) namesIn(dir *node) ([]string, error) {
 	var names []string
 	var err error
 	switch b := dir.src.bundle; {
-	case b != nil && b.disk != nil:
+	case b != nil && b.dirs != nil:
 		names, err = b.readDir(within(r.collector, dir, "include"))
 	case b != nil:
 		return r.listingOf(b, b.Files).names(within(r.collector, dir, "include")), nil
@@ -72,6 +65,7 @@ func (r *fileReader) namesIn(dir *node) ([]string, error) {
 		return r.listingOf(nil, r.disk.texts).names(absolute(dir.path())), nil
 	default:
 		r.disk.watch(dir.path())
+		r.disk.patternDirs[absolute(dir.path())] = true
 		r.disk.checkWriters(absolute(dir.path()), true)
 		names, err = r.disk.names(dir.path())
 	}

@@ -47,7 +47,7 @@ func TestIncludePatterns(t *testing.T) {
 				}
 			}
 			dir := teamsDirectory(t, pattern)
-			packed, jobs, diags := Pack(dir, Sources{})
+			packed, jobs, diags := Pack([]string{dir}, Sources{})
 			check(jobs, diags)
 			check(packed.Define(Sources{}))
 
@@ -79,7 +79,7 @@ func TestInvalidIncludePatterns(t *testing.T) {
 		"../*.yaml":       "is not within the directory",
 	} {
 		t.Run(pattern, func(t *testing.T) {
-			_, _, diags := Pack(teamsDirectory(t, pattern), Sources{})
+			_, _, diags := Pack([]string{teamsDirectory(t, pattern)}, Sources{})
 			wantProblem(t, diags.Errors(), want)
 		})
 	}
@@ -87,7 +87,7 @@ func TestInvalidIncludePatterns(t *testing.T) {
 
 func TestPackNamesWhatItLeavesOut(t *testing.T) {
 	t.Parallel()
-	_, _, diags := Pack(teamsDirectory(t, "teams/*/*.yaml"), Sources{})
+	_, _, diags := Pack([]string{teamsDirectory(t, "teams/*/*.yaml")}, Sources{})
 	got := lists.Map(diags.LeftOut(), func(d Diagnostic) string { return filepath.Base(d.File) })
 	if !slices.Equal(got, []string{"_draft.yaml", "feed.hcl"}) || len(diags) != len(got) {
 		t.Errorf("got %v", diags)

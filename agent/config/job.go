@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"runtime"
@@ -48,7 +49,6 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.Implied.WrittenArgv = texts(r.writtenCommand.items)
 	}
 	b.refuseSharedCheck()
-	b.shellOptions()
 	b.noteBackground()
 	b.replacedLists()
 	b.zone()
@@ -61,6 +61,9 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.notePoolKeys()
 	b.excludeFromWorker()
 	b.excludeAllButOne()
+	b.shippedFiles()
+	b.shellOptions()
+	b.refuseUnshippedProgram()
 	b.environment()
 	b.parameters()
 	b.poll()
@@ -89,6 +92,9 @@ func (b *jobBuilder) readKeys() {
 		}
 	}
 }
+
+// commandValue returns the value of command or script, or nil.
+func (r *rawJob) commandValue() *node { return cmp.Or(r.own.get("command"), r.own.get("script")) }
 
 // name checks the present or the former name of the job.
 func (b *jobBuilder) name(key string, n *node) {
@@ -126,7 +132,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		j.Labels = b.labels(n, key)
 		j.Implied.WrittenLabels = writtenLabels(n, j.Labels)
 	case "approval":
-		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
+		if j.Approval != (b.commandValue() == nil) || j.Approval && b.own.get("after") == nil {
 			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
 		}
 	case "onReject":

@@ -29,17 +29,25 @@ var (
 // earlyReaders are the programs that may exit before they have read all their input. egrep and fgrep are old names of grep.
 var earlyReaders = []string{"grep", "egrep", "fgrep", "head"}
 
-// shellOptions gives -e and pipefail to a command line for the default shell or bash. Other commands run as written.
+// shellOptions gives -e and pipefail to a command line, or a script without a #! line, for the default shell or bash.
+// Other commands run as written.
 func (b *jobBuilder) shellOptions() {
 	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.str("shell")
 	isCrontab := b.own.src != nil && b.own.src.dialect == crontabDialect
-	if c.Line == "" || isCrontab || runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell) {
+	line, key, hint := c.Line, "command", "correct the command, or move it to a script file"
+	script := b.job.Script
+	if script != nil && script.Interpreter == nil {
+		line, key, hint = string(b.job.Files.File(script.Name).Content), "script", "correct the script, or name its interpreter in a #! line"
+	}
+	if line == "" || isCrontab || runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell) {
 		return
 	}
 	var err error
-	if c.Options, err = pipeOptions(c.Line); err != nil {
-		b.warn(b.all.get("command").pos, "command", "the command runs without pipefail, because it cannot be parsed: "+err.Error(),
-			"correct the command, or move it to a script file")
+	if c.Options, err = pipeOptions(line); err != nil {
+		b.warn(b.all.get(key).pos, key, "the "+key+" runs without pipefail, because it cannot be parsed: "+err.Error(), hint)
+	}
+	if script != nil && c.Options.Line != "" {
+		script.Rewritten = jobspec.RewrittenScript(script.Name, c.Options.Line)
 	}
 	c.Options.ErrExit = fails.NonzeroReturn && len(fails.ExceptCodes) == 0 // Otherwise, stopping early could count as a success.
 }

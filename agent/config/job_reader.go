@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -33,6 +34,8 @@ type jobReader struct {
 
 	mailedEntries map[pos]crontabEntry // see mailCopiedEntry
 
+	shipper        *shipper
+	sets           memo[shippedSet, *jobfiles.Set]
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]

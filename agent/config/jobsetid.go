@@ -123,6 +123,8 @@ type canonical struct {
 	Poll                *jobspec.Poll         `json:"poll,omitempty"`
 	RenamedFrom         string                `json:"renamedFrom,omitempty"`
 	Labels              map[string]string     `json:"labels,omitempty"`
+	Script              string                `json:"script,omitempty"` // the sum of its content; Argv has its path
+	Files               string                `json:"files,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -216,6 +218,12 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		c.Labels = written
 	}
 	c.RenamedFrom = j.RenamedFrom
+	if j.Files != nil {
+		c.Files = j.Files.Sum
+	}
+	if j.Script != nil {
+		c.Script = j.Files.File(j.Script.Name).Sum
+	}
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
 		c.RejectSkips, c.OnApproval = j.OnReject == jobspec.RejectSkip, canonicalHook(j.OnApproval)

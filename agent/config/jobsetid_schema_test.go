@@ -22,6 +22,8 @@ var keyValues = map[string][]string{
 	"uses":                 {`["db"]`, `["net"]`},
 	"timezone":             {`"Europe/Paris"`, `"Asia/Tokyo"`},
 	"env_file":             {`"A.env"`, `"B.env"`},
+	"script":               {`"A.env"`, `"B.env"`},
+	"files":                {`["A.env"]`, `["B.env"]`},
 	"workingDirectory":     {`"/srv"`, `"/tmp"`},
 	"lostAfter":            {`"1m"`, `"2m"`},
 	"memoryLimit":          {`"1G"`, `"2G"`},
@@ -37,6 +39,7 @@ var keyValues = map[string][]string{
 // An entry that ends in ".*" applies to all keys of a mapping. null removes a key.
 var keyNeighbours = map[string]string{
 	"after":                  `{"schedule": null}`,
+	"script":                 `{"command": null}`,
 	"triggerRule":            `{"schedule": null, "after": "first"}`,
 	"approval":               approvalStep,
 	"onReject":               approvalStep,

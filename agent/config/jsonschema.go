@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // jsonObject is a part of a JSON Schema.
@@ -88,8 +89,9 @@ func (w schemaWriter) mapping(f *field) jsonObject {
 	var alternatives []jsonObject
 	for _, k := range f.keys {
 		switch properties[k.name] = w.key(k); {
-		case k.required && k.instead != "":
-			alternatives = append(alternatives, anyOf(jsonObject{"required": []string{k.name}}, jsonObject{"required": []string{k.instead}}))
+		case k.required && k.instead != nil:
+			requiring := func(key string) jsonObject { return jsonObject{"required": []string{key}} }
+			alternatives = append(alternatives, anyOf(lists.Map(append([]string{k.name}, k.instead...), requiring)...))
 		case k.required:
 			required = append(required, k.name)
 		}

@@ -21,6 +21,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.lackingFile = old.lackingFile
 	out.Ambiguities = old.Ambiguities
 	out.inputs = old.inputs
+	out.largeFiles = old.largeFiles
 	out.JobFiles = old.JobFiles
 	out.overrides = old.overrides
 	out.keepAppliedAlerts(old)

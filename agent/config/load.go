@@ -36,11 +36,13 @@ type Sources struct {
 	Applied func(dataDir string) (*Bundle, error)
 	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
 	Trial bool
+	// Lacks returns why some jobs of that Bundle cannot start on this node, by name. Each reason becomes a warning. It may be nil.
+	Lacks func([]*jobspec.Job) map[string]string
 	// GetsApply says that the host is about to get an apply section, so its jobs may refer to applied ones.
 	GetsApply bool
 
-	// Starting says that the agent has no earlier configuration to keep. A job whose env_file or except file cannot
-	// be used is then disabled, unless it is from a Bundle that has never been in effect.
+	// Starting says that the agent has no earlier configuration to keep. A job whose env_file, except file or
+	// script cannot be used is then disabled, unless it is from a Bundle that has never been in effect.
 	Starting bool
 
 	// RefuseAmbiguous makes an ambiguous setting an error, unless Previous or the applied Bundle has that setting.
@@ -105,13 +107,13 @@ func Load(sources Sources) (*Config, Diagnostics) {
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text)}))
+		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, root: absolute("."), text: []byte(in.Text)}))
 	}
 	for _, path := range l.sources.Files {
 		files = append(files, l.files.named(path))
 	}
 	for _, dir := range l.sources.Dirs {
-		files = append(files, l.files.directory(dir, nil)...)
+		files = append(files, l.files.directory(dir)...)
 	}
 	for _, f := range files[len(l.sources.Inline):] {
 		if f != nil {
@@ -137,6 +139,7 @@ type loader struct {
 func newLoader(sources Sources) *loader {
 	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}, listed: map[string]bool{}}
+	disk.patternDirs = map[string]bool{}
 	disk.staged = sources.Staged
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
@@ -156,6 +159,11 @@ func newLoader(sources Sources) *loader {
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)
 	files := &fileReader{collector: out, disk: disk, crontab: jobs.parseCrontab, files: map[string]*file{}}
 	files.root = host.Root()
+	cfg.largeFiles = map[string]largeFile{}
+	jobs.shipper = &shipper{fileReader: files, large: cfg.largeFiles}
+	if sources.Previous != nil {
+		jobs.shipper.before = sources.Previous.largeFiles
+	}
 	return &loader{decoder: d, sources: sources, files: files, jobs: jobs, cfg: cfg, inputs: inputFiles{inline: sources.Inline, texts: disk.texts}}
 }
 
@@ -263,11 +271,15 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.JobFiles = l.files.jobFiles()
 	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
+	cfg.PatternDirs = l.disk.patternDirs
 	if l.errors > 0 {
 		return nil
 	}
 	if l.sources.CheckPaths {
 		l.checkPaths(all, jobs)
+	}
+	if l.sources.Lacks != nil {
+		l.warnOfLacks(jobs)
 	}
 	cfg.lookups = l.host.lookups
 	cfg.JobSetID = jobSetID(cfg.Jobs)

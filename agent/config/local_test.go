@@ -44,6 +44,6 @@ func TestInvalidLocalJobsAndSplay(t *testing.T) {
 		wantProblem(t, diags.Errors(), want)
 	}
 	dir := directoryWith(t, map[string]string{"a.yaml": oneJob("name: a, command: x, schedule: '@daily', clusterPolicy: Local")})
-	_, _, diags := Pack(dir, Sources{Host: testHost{}})
+	_, _, diags := Pack([]string{dir}, Sources{Host: testHost{}})
 	wantProblem(t, diags.Errors(), "cannot be applied")
 }

@@ -118,7 +118,9 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *node) {
 	if j.Crontab == nil { // like cron, the agent starts an entry without its home directory
 		c.refused(keys.get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
 	}
-	if len(j.Command.Argv) > 0 {
+	if j.Script != nil {
+		c.refused(keys.get("script"), "script", noStart, c.checkProgram(j.ScriptPrograms()[0]))
+	} else if len(j.Command.Argv) > 0 {
 		c.refused(keys.get("command"), "command", noStart, c.checkProgram(j.Command.Argv[0]))
 	} else {
 		c.refused(keys.get("shell"), "shell", noStart, c.checkProgram(j.Shell))

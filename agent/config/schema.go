@@ -51,7 +51,7 @@ type field struct {
 	hclName   string // snake_case
 	kind      valueKind
 	required  bool
-	instead   string   // a key whose presence makes it not required
+	instead   []string // the keys whose presence makes it not required
 	sensitive bool     // the text is a secret or may hold one: never show it
 	unquoted  bool     // the text may be a secret, depending on other keys: diagnostics do not quote it
 	enum      []string // of enumKind
@@ -159,7 +159,7 @@ func either(name string, scalarForm, otherForm *field) *field {
 }
 
 func (f *field) need() *field                   { f.required = true; return f }
-func (f *field) unless(other string) *field     { f.instead = other; return f }
+func (f *field) unless(others ...string) *field { f.instead = others; return f }
 func (f *field) hide() *field                   { f.sensitive = true; return f }
 func (f *field) neverQuoted() *field            { f.unquoted = true; return f }
 func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; return f }

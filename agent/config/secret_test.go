@@ -58,7 +58,7 @@ func TestOneDefinitionOfASecret(t *testing.T) {
 		"environment: [{key: KEYCLOAK_URL, value: 'https://sso'}]":      false,
 	} {
 		dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
-		_, jobs, diags := Pack(dir, Sources{})
+		_, jobs, diags := Pack([]string{dir}, Sources{})
 		warned := strings.Contains(diags.Error(), "contains a secret")
 		assert.Equal(t, want, warned, "whether Pack warns of a secret in %s; diagnostics: %v", keys, diags)
 		cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
@@ -78,7 +78,7 @@ func TestSecretDefaultsAreHidden(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
-			_, jobs, diags := Pack(dir, Sources{})
+			_, jobs, diags := Pack([]string{dir}, Sources{})
 			require.Empty(t, diags, "diagnostics of Pack")
 			cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
 			shown, err := json.Marshal([]any{cfg.Explanation, jobs[0].Settings})

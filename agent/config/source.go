@@ -2,6 +2,10 @@ package config
 
 import (
 	"bytes"
+	"errors"
+	"io/fs"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -13,6 +17,7 @@ import (
 type source struct {
 	name    string // for messages: the path as given or included
 	path    string // absolute, cleaned; the identity of the file in include chains
+	root    string // the configuration directory, as an absolute path; "" in a Bundle
 	text    []byte
 	dialect dialect
 	bundle  *Bundle // nil: it is not part of one
@@ -34,6 +39,35 @@ func (s *source) spell(key string) string {
 		return snakeCase(key)
 	}
 	return key
+}
+
+var errOutside = errors.New("it is not within the configuration directory")
+
+// nameOf returns the path that a value refers to, relative to the configuration directory of s and with slashes.
+func (s *source) nameOf(n *node) (string, error) {
+	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
+	if s.bundle == nil {
+		name, _ = filepath.Rel(s.root, absolute(n.path())) // After an error, the name is not valid.
+		name = filepath.ToSlash(name)
+	}
+	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
+		return "", errOutside
+	}
+	return name, nil
+}
+
+// rootOf returns source.root for a file of the host. include is the value that names the file, if any.
+func rootOf(path string, include *node) string {
+	if include != nil && isBelow(include.src.root, path) {
+		return include.src.root
+	}
+	return filepath.Dir(path)
+}
+
+// isBelow reports whether a path is within a directory, without following links.
+func isBelow(dir, path string) bool {
+	relative, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(relative)
 }
 
 // unixLines turns carriage returns that end a line on their own, as old editors and Excel

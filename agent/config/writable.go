@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -13,16 +14,33 @@ import (
 // tokens and peers grant access too. It cannot skip the file either. The file may contain the cluster section, or may
 // have lost it, and the agent would then repeat the jobs of its cluster.
 func (r *fileReader) refusesWritable(src *source) bool {
+	writable, ok := errors.AsType[writableError](r.checkWritable(src.path))
+	if ok {
+		r.fail(inFile(src.name), "", writable.Error(), writable.hint())
+	}
+	return ok
+}
+
+// checkWritable returns a writableError if the agent runs as root and every account can change a file.
+func (r *fileReader) checkWritable(path string) error {
 	if !r.root || r.disk.portable || r.disk.replay {
-		return false
+		return nil
 	}
-	path := r.disk.writableByAll(src.path)
-	if path == "" {
-		return false
+	if part := r.disk.writableByAll(path); part != "" {
+		return writableError(part)
 	}
-	r.fail(inFile(src.name), "", "every account on this machine can change "+path+", and the agent runs as root",
-		"check that nobody has changed the configuration, and then run chmod o-w "+path+", or mount it read-only")
-	return true
+	return nil
+}
+
+// writableError is the file or directory that every account can change.
+type writableError string
+
+func (e writableError) Error() string {
+	return "every account on this machine can change " + string(e) + ", and the agent runs as root"
+}
+
+func (e writableError) hint() string {
+	return "check that nobody has changed the configuration, and then run chmod o-w " + string(e) + ", or mount it read-only"
 }
 
 // writableByAll returns the file or parent directory through which every account can change a file, or "".

@@ -45,7 +45,7 @@ var derivedKeys = []string{"name", "forEach", "clusterPolicy", "schedule", "dayM
 
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
-	"command", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
+	"command", "script", "files", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
 	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "distribution", "failsWhen",
 	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "onReject",
 	"startingDeadline", "onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "onlyIfLastSucceeded",

@@ -66,6 +66,7 @@ func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) er
 	if route, isSent := section.RouteOf(job.Job); isSent && len(section.Routes) > 0 {
 		answer.Route = &route
 	}
+	answer.Files = apiFiles(job.Job)
 	return w.json(answer)
 }
 

@@ -649,6 +649,23 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /jobs/{name}/file:
+    parameters: [{$ref: "#/components/parameters/JobName"}]
+    get:
+      operationId: getJobFile
+      tags: [jobs]
+      summary: The script of a job, or another of its files, with the content.
+      description: Needs the scope admin.
+      parameters:
+        - {name: path, in: query, required: true, description: A name from the job's `files`., schema: {type: string}}
+      responses:
+        "200": {description: The file., content: {application/json: {schema: {$ref: "#/components/schemas/JobFile"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /jobs/{name}/next:
     parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
@@ -2115,6 +2132,16 @@ components:
         route: {type: string, description: The route of onProblem that contains the receiver. Absent for all other receivers.}
         reporter: {type: string}
         error: {type: string}
+    JobFile:
+      type: object
+      required: [name, size, sha256]
+      additionalProperties: false
+      properties:
+        name: {type: string, description: Relative to the configuration directory.}
+        size: {type: integer, description: In bytes.}
+        sha256: {type: string}
+        script: {type: boolean, description: The job runs this file.}
+        content: {type: string, description: "In base64. Only in the response about one file."}
     Certificate:
       type: object
       required: [use, expires]
@@ -2968,6 +2995,7 @@ components:
         crontab: {type: boolean, description: The job is an entry of the host's crontabs.}
         delay: {type: number, description: "Seconds by which splay delays scheduled starts on delay_node or the host, or else on the answering node. scheduled_in includes it."}
         route: {type: string, description: "The route of `onProblem` that gets the job's problems, or an empty text for `onProblem.report`. Only in the response about one job, if the agent has routes."}
+        files: {type: array, description: "The script and the other files of the job, by name. Only in the response about one job.", items: {$ref: "#/components/schemas/JobFile"}}
         delay_node: {type: string, description: "The node to which delay applies, if the parameter node has selected it for a shared job."}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode, Local]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}

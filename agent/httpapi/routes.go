@@ -45,6 +45,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(known, jobs.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(known, jobs.next)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/definition", handler: known.notRemote(jobs.definition)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/file", handler: known.notRemote(withJob(known, jobs.file)), scope: scopeAdmin, limited: refused},
 		{method: http.MethodGet, pattern: "/runs", handler: records.allRuns, limited: filters},
 		{method: http.MethodGet, pattern: "/runs/summary", handler: records.runSummary, limited: filters},
 		{method: http.MethodGet, pattern: "/runs/totals", handler: records.runTotals, limited: filters},

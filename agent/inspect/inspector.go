@@ -22,6 +22,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -33,6 +34,7 @@ type Config struct {
 	Loaded       func() LoadStatus
 	JobFiles     *JobFiles
 	Preflight    func(job string) string // see readiness.Preflight.Lack
+	Files        *jobfiles.Copies
 	Dispatcher   *scheduler.Dispatcher
 	History      *history.DB
 	Archive      *archive.Archive

@@ -59,6 +59,9 @@ func onProblemSection(cfg *config.Config) health.Section {
 
 // lacks says why this machine cannot start a job; "" if nothing is known to be missing.
 func (s *snapshot) lacks(job *jobspec.Job) string {
+	if reason := job.CopyFailure(s.cfg.Files); reason != "" {
+		return reason
+	}
 	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
 	if job.DisabledReason != "" || mayBePrepared {
 		return job.DisabledReason

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -31,6 +32,7 @@ const (
 // Monitor checks the needs of the jobs again and again. Its methods are safe for concurrent use.
 type Monitor struct {
 	Obstacle func(run.Spec) string // see scheduler.FindLacks
+	Files    *jobfiles.Copies      // may be nil
 	Logger   hclog.Logger
 
 	mu        sync.Mutex
@@ -85,7 +87,7 @@ func (m *Monitor) Apply(jobs []*jobspec.Job) {
 
 	checked := make(chan struct{})
 	go func() {
-		m.publish(ctx, jobs, scheduler.FindLacks(jobs, m.Obstacle))
+		m.publish(ctx, jobs, m.findLacks(jobs))
 		close(checked)
 		if len(jobs) > 0 {
 			m.keepChecking(ctx, jobs, c.requests)
@@ -147,12 +149,22 @@ func (m *Monitor) keepChecking(ctx context.Context, jobs []*jobspec.Job, request
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			m.publish(ctx, jobs, scheduler.FindLacks(jobs, m.Obstacle))
+			m.publish(ctx, jobs, m.findLacks(jobs))
 		case q := <-requests:
 			m.publish(ctx, q.jobs, m.lacksAfterChecking(q.jobs))
 			close(q.done)
 		}
 	}
+}
+
+func (m *Monitor) findLacks(jobs []*jobspec.Job) election.Lacks {
+	lacks := scheduler.FindLacks(jobs, m.Obstacle)
+	for _, j := range jobs {
+		if reason := j.CopyFailure(m.Files); reason != "" {
+			lacks[j.Name] = reason
+		}
+	}
+	return lacks
 }
 
 // lacksAfterChecking checks some of the jobs, and returns the result together with the previous one of all other jobs.
@@ -164,7 +176,7 @@ func (m *Monitor) lacksAfterChecking(jobs []*jobspec.Job) election.Lacks {
 	for _, j := range jobs {
 		delete(lacks, j.Name)
 	}
-	maps.Copy(lacks, scheduler.FindLacks(jobs, m.Obstacle))
+	maps.Copy(lacks, m.findLacks(jobs))
 	return lacks
 }
 

@@ -14,9 +14,9 @@ import (
 type dirRole uint8
 
 const (
-	parentDir  dirRole = iota // none
-	configDir                 // those that config.Loads accepts, and those of limits.d
-	crontabDir                // any
+	parentDir dirRole = iota // none
+	configDir                // those that config.Loads accepts, and those of limits.d
+	wholeDir                 // any, as in a directory of crontabs
 )
 
 // watchPaths selects the directories to watch, and the events in them that can affect a configuration.
@@ -38,8 +38,8 @@ func newWatchPaths(cfg *config.Config) watchPaths {
 		p.addElements(path, visited)
 		switch info, err := readfile.Stat(path); {
 		case err != nil || !info.IsDir():
-		case slices.Contains(cfg.Crontabs, path):
-			p.addDir(path, crontabDir)
+		case slices.Contains(cfg.Crontabs, path), cfg.PatternDirs[path]:
+			p.addDir(path, wholeDir)
 		default:
 			p.addDir(path, configDir)
 		}
@@ -75,7 +75,7 @@ func (p watchPaths) addElements(path string, visited map[string]bool) {
 // match reports whether an event for a path can affect the configuration.
 func (p watchPaths) match(path string) bool {
 	name, role := filepath.Base(path), p.dirs[filepath.Dir(path)]
-	return p.names[strings.ToLower(name)] || role == crontabDir || role == configDir && (config.Loads(name) || filepath.Ext(name) == ".conf")
+	return p.names[strings.ToLower(name)] || role == wholeDir || role == configDir && (config.Loads(name) || filepath.Ext(name) == ".conf")
 }
 
 // evalSymlinks and readLink have a time limit, because a configuration may refer to files on a mount that hangs.

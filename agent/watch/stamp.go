@@ -23,10 +23,11 @@ type fileState struct {
 	mode     fs.FileMode
 	owner    uint32            // user ID: a crontab can be refused for it
 	target   string            // what a symbolic link leads to: projected volumes swap links
-	sum      [sha256.Size]byte // of the content
+	sum      [sha256.Size]byte // of the content, unless version is set
+	version  readfile.Version  // of a large file
 }
 
-// Add takes the fingerprint of a file. It reads the file: an edit can keep the size and the modification time.
+// Add takes the fingerprint of a file. It reads a small file: an edit can keep the size and the modification time.
 // It first waits up to writerWait for a process that is still writing the file.
 func (s Stamps) Add(path string) {
 	state := stateOf(path)
@@ -58,14 +59,16 @@ func (s Stamps) Changed() bool {
 }
 
 func stateOf(name string) (state fileState) {
-	text, err := readfile.Regular(name, config.MaxFileSize)
-	if errors.Is(err, readfile.ErrTimeout) {
-		return state // Stat would block as well
-	}
-	if err == nil {
-		state.sum = sha256.Sum256(text)
+	var isLarge bool
+	if state.version, isLarge = readfile.VersionOfLarge(name); !isLarge {
+		if text, err := readfile.Regular(name, config.MaxFileSize); err == nil {
+			state.sum = sha256.Sum256(text)
+		}
 	}
 	info, err := readfile.Stat(name)
+	if errors.Is(err, readfile.ErrTimeout) {
+		return fileState{}
+	}
 	state.exists = !errors.Is(err, fs.ErrNotExist)
 	if err == nil {
 		state.mode = info.Mode()

@@ -37,7 +37,8 @@ func (j *Job) Argv(env []string) (argv, fullEnv []string) {
 
 // ShellText returns the shell and the options that the job gets on this machine, or "" if the job does not use a shell.
 func (j *Job) ShellText() string {
-	if j.Command.Line == "" {
+	scriptUsesShell := j.Script != nil && j.Script.Interpreter == nil
+	if j.Command.Line == "" && !scriptUsesShell {
 		return ""
 	}
 	return strings.Join(j.shell().Words(), " ")

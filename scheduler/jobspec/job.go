@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -17,6 +18,9 @@ type Job struct {
 	Name    string // Name is unique and printable, and has 1 to 128 characters.
 	Command Command
 	Shell   string // Shell runs Command.Line. If it is "", the platform's default shell does.
+	// Script is nil unless the job has that key. Files includes the script, and is nil if the job has no files.
+	Script  *Script       `json:",omitempty"`
+	Files   *jobfiles.Set `json:",omitempty"`
 	Enabled bool
 	// DisabledReason says why this machine cannot run a job that is configured as enabled,
 	// such as a missing account. Enabled is then false.

@@ -26,7 +26,7 @@ type EnvVar struct {
 // AgentVariables are the variables that the agent sets for a run, after the job's own variables.
 var AgentVariables = []string{
 	"YACRON2_JOB_NAME", "YACRON2_NODE", "YACRON2_RUN_ID", "YACRON2_FIRING", "YACRON2_DATE", "YACRON2_OUTPUT",
-	"YACRON2_ATTEMPT", "YACRON2_FENCING_TOKEN",
+	"YACRON2_ATTEMPT", "YACRON2_FENCING_TOKEN", "YACRON2_FILES",
 }
 
 var variableName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)

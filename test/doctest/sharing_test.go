@@ -24,6 +24,21 @@ func TestJobsAndAlertsOfTeams(t *testing.T) {
 	assert.Empty(t, others.Bodies(), "messages to the other channels")
 }
 
+func TestDeployScripts(t *testing.T) {
+	testutil.Long(t, "it follows a page with an agent, and needs ssh-keygen and Python")
+	testutil.Program(t, "/usr/bin/python3", "python3")
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t), "production")
+	m.follow(workstation, block{text: `ssh-keygen -q -t ed25519 -N "" -f deploy-key; ssh -fNL "$PWD/api.sock:/run/yacron2/api.sock" production`})
+	m.distribute("/etc/yacron2/signers", readFile(t, m.path(workstation, "deploy-key.pub")))
+	m.configure(block{text: "# /etc/yacron2.d/apply.yaml\napply: {signers: /etc/yacron2/signers}\n"})
+	m.agentOptions = []string{"-node-name", "production"}
+	m.start("production")
+	blocks := readBlocks(t, "scripts.md")
+	replaceText(blocks, "/usr/bin/env", "/bin/env    ") // The machines have their own /usr/bin. The spaces keep the file's size.
+	m.follow(workstation, blocks...)
+}
+
 func TestStagingAndProduction(t *testing.T) {
 	testutil.Long(t, "it follows a page with two agents, and needs ssh-keygen")
 	t.Parallel()

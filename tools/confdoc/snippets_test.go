@@ -24,6 +24,7 @@ import (
 //
 //	<!-- file: NAME -->       the block is this file, which later ones of the page may name
 //	<!-- refused: TEXT -->    it does not load, and an error or its hint holds the text
+//	<!-- needs: PATH... -->   it names these files, whose contents do not matter
 //
 // Each YAML block is compared with its generated HCL form, and with a crontab block before it.
 // Only configuration.md has blocks of HCL, which are compared with the YAML block before them.
@@ -32,9 +33,10 @@ type snippet struct {
 	page, language, text string
 	line                 int
 	file, refused        string
+	needs                []string
 }
 
-var directive = regexp.MustCompile(`^<!-- (file:|refused:) (.*) -->$`)
+var directive = regexp.MustCompile(`^<!-- (file:|refused:|needs:) (.*) -->$`)
 
 // snippetsOf returns the blocks of a page in order.
 func snippetsOf(t *testing.T, page string) []snippet {
@@ -67,6 +69,8 @@ func snippetsOf(t *testing.T, page string) []snippet {
 				next.file = m[2]
 			case "refused:":
 				next.refused = m[2]
+			case "needs:":
+				next.needs = strings.Fields(m[2])
 			}
 		case regexp.MustCompile(`^( {4}|\t)(jobs|web|cluster|defaults|include|logging):`).MatchString(line):
 			t.Errorf("%s:%d: configuration that is not in a fenced block is not tested", page, i+1)
@@ -134,6 +138,10 @@ func TestSnippets(t *testing.T) {
 
 func write(t *testing.T, s snippet) string {
 	t.Helper()
+	for _, path := range s.needs {
+		testutil.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		testutil.Must(t, os.WriteFile(path, []byte("#"), 0o600))
+	}
 	if err := os.WriteFile(s.name(), []byte(machineFiles.Replace(s.text)), 0o600); err != nil {
 		t.Fatal(err)
 	}

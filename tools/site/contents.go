@@ -21,7 +21,7 @@ func contents() []chapter {
 		}},
 		{"On call", []string{"troubleshooting"}},
 		{"How to", []string{
-			"run-by-hand", "run-once", "holidays", "change-a-job", "secrets", "ci", "staging", "chains", "pipeline", "limits",
+			"run-by-hand", "run-once", "holidays", "change-a-job", "scripts", "secrets", "ci", "staging", "chains", "pipeline", "limits",
 			"deadline", "routes", "hooks", "weekly-summary", "search-output", "repair", "pause", "access", "sign-in", "containers", "packages",
 			"chosen-hosts", "members", "fleets", "restore", "certificates", "backends", "recipes", "from-others",
 		}},

@@ -77,7 +77,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 	for path, value := range map[string]any{
 		"Error": api.ErrorBody{}, "Health": api.Health{}, "JobSetID": api.JobSetID{}, "Problem": api.Problem{}, "ConfigStatus": api.ConfigStatus{},
 		"Pause": api.Pause{}, "PauseRequest": api.PauseRequest{}, "ClusterPause": api.ClusterPause{}, "PauseProgress": api.PauseProgress{}, "RunningRun": api.RunningRun{}, "FoundLine": api.FoundLine{}, "SearchResult": api.SearchResult{}, "RemovedRun": api.RemovedRun{}, "RunOutput": api.RunOutput{}, "Run": api.Run{}, "Missed": api.Missed{},
-		"Job": api.Job{}, "Job history": api.HistoryEntry{}, "Runs": api.Runs{}, "Runs stats": api.Stats{},
+		"Job": api.Job{}, "JobFile": api.JobFile{}, "Job history": api.HistoryEntry{}, "Runs": api.Runs{}, "Runs stats": api.Stats{},
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{}, "OpenProblem": api.OpenProblem{}, "Overview": api.Overview{},
 		"GroupedJobs": api.GroupedJobs{}, "JobGroup": api.JobGroup{}, "AuditProgress": api.AuditProgress{}, "AuditEnd": api.AuditEnd{},
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},

@@ -80,6 +80,15 @@
  */
 
 /**
+ * @typedef {object} JobFile
+ * @property {string} name
+ * @property {number} size
+ * @property {string} sha256
+ * @property {boolean} [script]
+ * @property {string} [content]
+ */
+
+/**
  * @typedef {object} Certificate
  * @property {"cluster"|"cluster_ca"|"web"} use
  * @property {Instant} [renew_at]
@@ -707,6 +716,7 @@
  * @property {boolean} [crontab]
  * @property {number} [delay]
  * @property {string} [route]
+ * @property {Array<JobFile>} [files]
  * @property {string} [delay_node]
  * @property {"Leader"|"PreferLeader"|"EveryNode"|"Local"} [clusterPolicy]
  * @property {StringOrNull} [clusterOwner]

@@ -1,0 +1,89 @@
+package config
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// This file reads the directories of a Bundle that is being packed, as if they were one directory.
+
+// duplicateError is the second file with the same path in two directories.
+type duplicateError string
+
+func (e duplicateError) Error() string {
+	return string(e) + " has the same path: remove or rename one of the two"
+}
+
+// dirsWith returns the directories that contain a path.
+func (b *Bundle) dirsWith(name string) []*os.Root {
+	return slices.DeleteFunc(slices.Clone(b.dirs), func(dir *os.Root) bool {
+		_, err := dir.Lstat(name)
+		return errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// hasOnDisk reports whether any directory contains a regular file with a name.
+func (b *Bundle) hasOnDisk(name string) bool {
+	return slices.ContainsFunc(b.dirs, func(dir *os.Root) bool {
+		info, err := dir.Stat(name)
+		return err == nil && info.Mode().IsRegular()
+	})
+}
+
+// add reads a file from the disk.
+func (b *Bundle) add(name string) ([]byte, error) {
+	found := b.dirsWith(name)
+	switch {
+	case len(found) == 0:
+		return nil, &fs.PathError{Op: "stat", Path: name, Err: syscall.ENOENT}
+	case len(found) > 1 && b.hasOnDisk(name):
+		return nil, duplicateError(filepath.Join(found[1].Name(), filepath.FromSlash(name)))
+	}
+	info, err := found[0].Stat(name) // opening a pipe would block
+	switch {
+	case err != nil && strings.Contains(err.Error(), "path escapes"): // package os does not export that error
+		return nil, errors.New("it is a symbolic link whose target is an absolute path or is outside the directory")
+	case err != nil:
+		return nil, err
+	case info.IsDir():
+		return nil, errIsDirectory
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is not a regular file")
+	}
+	f, err := found[0].Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, MaxBundleSize-b.size+1))
+	if b.size += int64(len(text)); b.size > MaxBundleSize || len(b.Files) == MaxBundleFiles {
+		return nil, ErrBundleSize
+	}
+	b.Files[name] = text
+	return text, err
+}
+
+// readDir returns the sorted names in a directory on the disk. Any other file has no entries.
+func (b *Bundle) readDir(name string) (names []string, err error) {
+	for _, dir := range b.dirsWith(name) {
+		info, err := dir.Stat(name) // opening a pipe would block
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || err == nil && !info.IsDir() {
+			continue
+		}
+		entries, err := fs.ReadDir(dir.FS(), name)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, lists.Map(entries, fs.DirEntry.Name)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}

@@ -1,0 +1,84 @@
+package config
+
+import (
+	"cmp"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// This file finds the jobs of a new version whose programs would not be there.
+
+// refuseUnshippedProgram refuses a command that starts a file of the directory that is being packed. The nodes would look
+// for that file in the agent's working directory.
+func (b *jobBuilder) refuseUnshippedProgram() {
+	command := b.own.get("command")
+	if !b.bundled() || b.own.src.bundle.dirs == nil || command == nil || b.job.WorkingDirectory != "" {
+		return
+	}
+	for _, program := range startedPrograms(b.job.Command) {
+		if !strings.Contains(program, "/") || path.IsAbs(program) {
+			continue
+		}
+		besideJob, _ := b.own.src.nameOf(withText(command, program))
+		if b.own.src.bundle.hasOnDisk(besideJob) || b.own.src.bundle.hasOnDisk(path.Clean(program)) {
+			name := path.Clean(program)
+			b.fail(command.pos, "command", quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
+				"to deploy it with the job, write script: "+name+", or list it in files and start $"+jobfiles.Variable+"/"+name)
+		}
+	}
+}
+
+// startedPrograms returns the programs that a command names, up to its first change of the directory.
+func startedPrograms(c jobspec.Command) (programs []string) {
+	if len(c.Argv) > 0 {
+		return []string{filepath.ToSlash(c.Argv[0])}
+	}
+	if len(c.Line) > maxParsedCommand {
+		return nil
+	}
+	script, err := syntax.NewParser().Parse(strings.NewReader(c.Line), "")
+	if err != nil {
+		return nil
+	}
+	for n := range syntax.Preorder(script) {
+		call, ok := n.(*syntax.CallExpr)
+		if !ok || len(call.Args) == 0 {
+			continue
+		}
+		words := wordsOf(c.Line, call)
+		program := words[0]
+		if program == "exec" && len(words) > 1 {
+			program = words[1]
+		}
+		if program == "cd" || program == "pushd" {
+			break
+		}
+		programs = append(programs, program)
+	}
+	return programs
+}
+
+// warnOfLacks warns of the applied jobs that this node may have to run, and could not start now. That is no error, because
+// an earlier step or the next provisioning run may install what is missing.
+func (l *loader) warnOfLacks(jobs []rawJob) {
+	var own []*jobspec.Job
+	for _, r := range jobs {
+		if r.job.Version != 0 && r.job.Enabled && !r.job.Excluded {
+			own = append(own, r.job)
+		}
+	}
+	lacks := l.sources.Lacks(own)
+	for _, r := range jobs {
+		if reason := lacks[r.job.Name]; reason != "" {
+			at := cmp.Or(r.commandValue(), r.own)
+			l.add(at.pos, Diagnostic{Severity: Warning, Job: r.job.Name, Key: "command", Message: "the job cannot start: " + reason,
+				Hint: "correct the job, provide what is missing before the job is due, or restrict the job with nodes"})
+		}
+	}
+}

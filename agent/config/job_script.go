@@ -1,0 +1,142 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// shippedFiles reads the keys script and files. All nodes read the files, even those that never run the job, because the
+// contents count for the job-set ID.
+func (b *jobBuilder) shippedFiles() {
+	script, list := b.scriptPath(), b.all.get("files")
+	if b.job.Approval || script == nil && len(list.elements()) == 0 {
+		return
+	}
+	set, err := b.readSet(script, list)
+	if err == nil && script != nil {
+		err = b.readScript(set, script)
+	}
+	if problem, ok := errors.AsType[*fileProblem](err); ok {
+		b.unusableFile(*problem, b.job.Enabled && !b.job.Excluded)
+		return
+	}
+	b.job.Files = set
+}
+
+// scriptPath reads the key script as the job's command. It returns the value that names the file, or nil.
+func (b *jobBuilder) scriptPath() *node {
+	n := b.own.get("script")
+	if n == nil || n.bad {
+		return nil
+	}
+	words := n.oneOrMany()
+	switch {
+	case len(words) > 0 && words[0].kind != scalar: // The checker reports it.
+	case b.own.get("command") != nil:
+		b.fail(n.pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
+	case len(words) == 0 || words[0].blank():
+		b.fail(n.pos, "script", "the path of the script is empty", "write the path, or a list of the path and the arguments")
+	default:
+		b.commandOf(n, "script")
+		b.job.Command.Argv = texts(words)
+		return words[0]
+	}
+	return nil
+}
+
+// readSet reads the job's files. script and list may be nil.
+func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
+	// The jobs of a family share their values, and therefore their files.
+	return b.sets.get(shippedSet{b.own.src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
+		files, err := b.shipper.listed(b.own.src, list)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			b.warnOfSourcedFile(list, f)
+		}
+		if script != nil {
+			f, err := b.shipper.named(b.own.src, script, "script")
+			if err != nil {
+				return nil, err
+			}
+			files = append(slices.Clip(files), f)
+		}
+		dir, _ := b.own.src.nameOf(withText(b.own, ".")) // A file is within its own configuration directory.
+		return jobfiles.NewSet(dir, files), nil
+	})
+}
+
+// shippedSet identifies the values from which a jobfiles.Set is read.
+type shippedSet struct {
+	job          *source
+	script, list *node
+}
+
+// readScript checks the script in a set, and finds out how to run it.
+func (b *jobBuilder) readScript(set *jobfiles.Set, n *node) error {
+	name, _ := b.own.src.nameOf(n) // The file has been read.
+	text := set.File(name).Content
+	interpreter := interpreterOf(text)
+	problem := &fileProblem{at: n.pos, key: "script"}
+	switch fault := editorFault(name, text); {
+	case fault != "":
+		problem.message, problem.hint = "the script "+quote(n.text)+" "+fault, editorFaultHint
+	case len(bytes.TrimSpace(text)) == 0:
+		problem.message = "the script " + quote(n.text) + " is empty"
+	case interpreter == nil && bytes.IndexByte(text, 0) >= 0:
+		problem.message = quote(n.text) + " is a binary file, not a script"
+		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.text
+	default:
+		b.job.Script = &jobspec.Script{Name: name, Interpreter: interpreter}
+		return nil
+	}
+	return problem
+}
+
+// interpreterOf returns the program in the #! line of a script, or nil. As on Linux, the rest of the line is one argument.
+func interpreterOf(text []byte) []string {
+	line, _, _ := bytes.Cut(text, []byte("\n"))
+	rest, found := bytes.CutPrefix(line, []byte("#!"))
+	words := strings.TrimSpace(string(rest))
+	if !found || words == "" {
+		return nil
+	}
+	if i := strings.IndexAny(words, " \t"); i >= 0 {
+		return []string{words[:i], strings.TrimSpace(words[i:])}
+	}
+	return []string{words}
+}
+
+const editorFaultHint = `save the file as UTF-8 without a byte order mark, and with Unix line endings; in Git, add "* text=auto eol=lf" to .gitattributes`
+
+// editorFault says what an editor has done to a script that would keep it from working, or returns "". The scripts of
+// Windows need no such check.
+func editorFault(name string, text []byte) string {
+	lines, _, _ := bytes.Cut(text, []byte{0}) // An archive may follow the commands.
+	switch {
+	case slices.Contains([]string{".bat", ".cmd", ".ps1"}, strings.ToLower(path.Ext(name))):
+	case !bytes.Equal(readfile.UTF8(text), text):
+		return "begins with a byte order mark"
+	case bytes.Contains(lines, []byte("\r\n")):
+		return "has Windows line endings"
+	}
+	return ""
+}
+
+// warnOfSourcedFile warns of a shell script among the files that a shell could not read. Other files may be data.
+func (b *jobBuilder) warnOfSourcedFile(list *node, f *jobfiles.File) {
+	if ext := path.Ext(f.Name); ext != ".sh" && ext != ".bash" {
+		return
+	}
+	if fault := editorFault(f.Name, f.Content); fault != "" {
+		b.warn(list.pos, "files", "the shell script "+quote(f.Name)+" "+fault, editorFaultHint)
+	}
+}

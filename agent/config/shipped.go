@@ -1,0 +1,200 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
+)
+
+var (
+	errIsDirectory = errors.New("it is a directory")
+	errLinkLeaves  = errors.New("it is a symbolic link whose target is outside the configuration directory")
+)
+
+// shipper reads the files that jobs name in script and files. Each file is read once, however many jobs name it.
+type shipper struct {
+	*fileReader
+	before map[string]largeFile // of the configuration in effect
+	large  map[string]largeFile // by absolute path
+
+	read  memo[shippedName, *jobfiles.File]
+	lists memo[shippedList, []*jobfiles.File]
+	bytes int64 // in the host's files
+	total int   // the number of the host's files
+}
+
+// largeFile is a file of the host that a reload reads again only if its version has changed.
+type largeFile struct {
+	version readfile.Version
+	file    *jobfiles.File
+}
+
+// shippedName identifies a file in a configuration directory.
+type shippedName struct {
+	bundle     *Bundle // nil for a file of the host
+	root, name string
+}
+
+// shippedList identifies a value of the key files, which many jobs can share.
+type shippedList struct {
+	list *node
+	root string
+}
+
+// Error lets a memo hold a fileProblem.
+func (p *fileProblem) Error() string { return p.message }
+
+// named returns the file that a value refers to. job is the file that defines the job. The error is a *fileProblem.
+func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error) {
+	f, err := s.file(job, n)
+	if err != nil {
+		return nil, problemWith(n, key, err)
+	}
+	return f, nil
+}
+
+// listed returns the files that a list of paths and patterns refers to. The error is a *fileProblem.
+func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
+	return s.lists.get(shippedList{list, job.root}, func(shippedList) (all []*jobfiles.File, err error) {
+		for _, item := range list.elements() {
+			if item.bad || item.kind != scalar {
+				continue
+			}
+			files, err := s.matching(job, item)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, files...)
+		}
+		return all, nil
+	})
+}
+
+// matching returns the files of one path or pattern.
+func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err error) {
+	if _, err := job.nameOf(item); err != nil || !isPattern(item.text) {
+		f, err := s.named(job, item, "files")
+		return []*jobfiles.File{f}, err
+	}
+	matches, err := s.expand(item, isHidden)
+	if err != nil {
+		return nil, &fileProblem{item.pos, "files", quote(item.text) + ": " + err.Error(), "use one * for each directory level, as in [lib/*.py, lib/*/*.py]"}
+	}
+	for _, match := range matches {
+		n := withText(item, match)
+		switch f, err := s.file(job, n); {
+		case errors.Is(err, errIsDirectory), errors.Is(err, fs.ErrNotExist): // Files in memory only imply their directories.
+		case err != nil:
+			return nil, problemWith(n, "files", err)
+		default:
+			files = append(files, f)
+		}
+	}
+	if len(files) == 0 {
+		return nil, &fileProblem{item.pos, "files", "no file matches " + quote(item.text),
+			"the pattern is relative to this file's directory, and skips directories and hidden files"}
+	}
+	return files, nil
+}
+
+func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
+
+// problemWith explains why the file that a value names cannot be used.
+func problemWith(n *node, key string, err error) *fileProblem {
+	p := &fileProblem{at: n.pos, key: key, message: "cannot use " + quote(sensitive.WithoutLogin(n.text)) + ": " + reason(err)}
+	writable, isWritable := errors.AsType[writableError](err)
+	switch {
+	case isWritable:
+		p.hint = writable.hint()
+	case errors.Is(err, errOutside), errors.Is(err, errLinkLeaves):
+		p.hint = "move the file there, and write its relative path with /"
+	case errors.Is(err, ErrBundleSize):
+		p.hint = "install large files on the nodes in some other way"
+	case errors.Is(err, errIsDirectory) && key == "files":
+		p.hint = "name the files in it with a pattern, such as " + strings.TrimSuffix(n.text, "/") + "/*"
+	case errors.Is(err, fs.ErrNotExist) && key == "script" && strings.ContainsAny(n.text, " \n"):
+		p.hint = "script names a file: write its arguments as a list, such as [export.sh, --full], or put a command line into command"
+	case errors.Is(err, fs.ErrNotExist):
+		p.hint = "the path is relative to this file's directory"
+	}
+	return p
+}
+
+// file reads the file that a value refers to.
+func (s *shipper) file(job *source, n *node) (*jobfiles.File, error) {
+	name, err := job.nameOf(n)
+	if err != nil {
+		return nil, err
+	}
+	return s.read.get(shippedName{job.bundle, job.root, name}, func(shippedName) (*jobfiles.File, error) {
+		if job.bundle == nil {
+			return s.hostFile(job.root, name)
+		}
+		text, err := job.bundle.read(name, MaxBundleSize)
+		return jobfiles.NewFile(name, text), err
+	})
+}
+
+// hostFile reads a file below a configuration directory of the host.
+func (s *shipper) hostFile(root, name string) (*jobfiles.File, error) {
+	path := filepath.Join(root, filepath.FromSlash(name))
+	if s.disk.replay {
+		text, err := s.disk.content(path, nil, 0)
+		return jobfiles.NewFile(name, text), err
+	}
+	s.disk.watch(path)
+	info, err := s.disk.stat(path)
+	if err == nil {
+		err = s.admit(root, path, info)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	version, isLarge := readfile.VersionOfLarge(s.disk.locate(path))
+	known := s.before[path]
+	if !isLarge || known.version != version || known.file.Name != name {
+		text, err := readJobFile(s.disk.locate(path), MaxBundleSize)
+		if err != nil {
+			return nil, err
+		}
+		known = largeFile{version, jobfiles.NewFile(name, text)}
+	}
+	if isLarge {
+		s.large[path] = known
+	}
+	s.disk.texts[path] = known.file.Content
+	return known.file, nil
+}
+
+// admit checks a file of the host before it is read, and counts it towards the limits.
+func (s *shipper) admit(root, path string, info fs.FileInfo) error {
+	if info.IsDir() {
+		return errIsDirectory
+	}
+	if s.disk.locate(path) == path && !staysWithin(root, path) {
+		return errLinkLeaves
+	}
+	if err := s.checkWritable(path); err != nil {
+		return err
+	}
+	s.disk.warnIfWritable(path)
+	s.bytes += info.Size()
+	s.total++
+	if s.bytes > MaxBundleSize || s.total > MaxBundleFiles {
+		return ErrBundleSize
+	}
+	return nil
+}
+
+// staysWithin reports whether a path is still below a directory after all links are followed.
+func staysWithin(dir, path string) bool {
+	dir, dirErr := filepath.EvalSymlinks(dir)
+	path, pathErr := filepath.EvalSymlinks(path)
+	return dirErr == nil && pathErr == nil && isBelow(dir, path)
+}

@@ -1,0 +1,22 @@
+package readfile
+
+// largeSize is the size, in bytes, above which a check for changes relies on a Version instead of reading the file.
+const largeSize = 256 << 10
+
+// Version differs after each change to a file. Unlike the modification time, it cannot be set by the program that writes
+// the file.
+type Version struct {
+	device, inode uint64
+	size          int64
+	changed       int64 // in nanoseconds
+}
+
+// VersionOfLarge returns the Version of a file. It reports false if the caller should compare the content instead,
+// because the file is small or inaccessible, or the system has no reliable version.
+func VersionOfLarge(path string) (v Version, isLarge bool) {
+	v, err := Within(path, func() (Version, error) { return versionOf(path) })
+	if err != nil || v.size <= largeSize {
+		return Version{}, false
+	}
+	return v, true
+}

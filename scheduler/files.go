@@ -1,0 +1,34 @@
+package scheduler
+
+import (
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// filesNeeded returns the copies that this node needs for some jobs.
+func filesNeeded(jobs []*jobspec.Job) (needs []jobfiles.Need) {
+	for _, j := range jobs {
+		if j.Files != nil && j.Enabled && !j.Excluded {
+			needs = append(needs, j.FilesNeeded())
+		}
+	}
+	return needs
+}
+
+// acquireFiles gives a run the copy of its job's files. After an error, the run fails without starting. mu is not held.
+func (active *activeRun) acquireFiles(copies *jobfiles.Copies) {
+	if active.job.Files == nil || active.valueError != "" {
+		return
+	}
+	var err error
+	if active.files, active.releaseCopy, err = copies.Acquire(active.job.FilesNeeded()); err != nil {
+		active.valueError = err.Error()
+	}
+}
+
+// releaseFiles lets the copy of a run that has ended be removed.
+func (active *activeRun) releaseFiles() {
+	if active.releaseCopy != nil {
+		active.releaseCopy()
+	}
+}
