@@ -17,7 +17,7 @@ import (
 const applyEvery = 2300 * time.Millisecond
 
 // enableApply replaces the jobs of the nodes with an apply section. It returns a function that applies the jobs
-// through a node, with or without the extra one.
+// through a node, with or without the extra one, and with a new script.
 func (r *run) enableApply() func(n *testcluster.Node, extra bool) error {
 	key, binary := testutil.SSHKey(r.t, "checker"), testcluster.Binary(r.t)
 	for _, n := range r.cluster.Nodes {
@@ -28,8 +28,13 @@ func (r *run) enableApply() func(n *testcluster.Node, extra bool) error {
 	for extra, dir := range dirs {
 		r.must(os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(r.setup.jobsFile(r.jobs, &r.evidence, hook(), extra)), 0o600))
 	}
+	attempts := 0
 	return func(n *testcluster.Node, extra bool) error {
-		if out, err := exec.CommandContext(r.ctx, binary, "apply", "-address", n.API(), "-auto-approve", "-key", key, dirs[extra]).CombinedOutput(); err != nil {
+		attempts++
+		stamp := fmt.Sprint("deployment-", attempts)
+		r.writeScript(dirs[extra], stamp)
+		defer r.collectStamps(n)
+		if out, err := exec.CommandContext(r.ctx, binary, "apply", "-address", n.API(), "-auto-approve", "-key", key, "-m", stamp, dirs[extra]).CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}
 		return nil

@@ -121,6 +121,9 @@ func workload(s setup) []job {
 	if s.MinGrace > 0 {
 		jobs = append(jobs, stuckJobs()...)
 	}
+	if s.hasScript() {
+		jobs = append(jobs, scriptedJob())
+	}
 	if s.hang {
 		jobs = append(jobs, jobWithLock())
 	}
@@ -232,7 +235,7 @@ func (j job) keys(hook object) object {
 	set(j.After != nil, "after", j.After)
 	set(j.AllDone, "triggerRule", "all_done")
 	set(j.Approval, "approval", true)
-	set(!j.Approval, "command", j.command())
+	set(!j.Approval && j.more["script"] == nil, "command", j.command())
 	set(!j.Approval, "onFailure", onFailure)
 	set(!j.Approval, "onSuccess", hook)
 	set(!j.Approval, "onMiss", hook)

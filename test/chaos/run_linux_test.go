@@ -297,6 +297,7 @@ func (r *run) snapshot() *judge.Evidence {
 		}
 	}
 	// The journal is read last, so that it has the runs of all records and reports.
+	e.Executions = r.executions()
 	var err error
 	e.Runs, err = readJournal(r.file(journalFile))
 	r.must(err)

@@ -26,6 +26,9 @@ type Evidence struct {
 	Backfilled []Run `json:",omitempty"`
 	// Repaired has the runs of RepairedJob, which is not among the Jobs, by start time.
 	Repaired []Run `json:",omitempty"`
+	// Executions are those of ScriptedJob, and Stamps has the stamp of each applied version.
+	Executions []Execution      `json:",omitempty"`
+	Stamps     map[int64]string `json:",omitempty"`
 
 	Faults   []Fault
 	Roles    []RoleChange // oldest first

@@ -74,6 +74,7 @@ var rules = []rule{
 	{"prefer-leader-twice", Safety, false, preferLeaderTwice},
 	{"drained-start", Safety, false, drainedStart},
 	{"unready-start", Safety, false, unreadyStart},
+	{"wrong-script", Safety, false, wrongScript},
 	{"wrong-start", Safety, false, wrongStart},
 	{"early-start", Safety, false, earlyStart},
 	{"ran-in-pause", Safety, false, ranInPause},

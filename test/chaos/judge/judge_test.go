@@ -288,6 +288,11 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 			w.run("slot", "b", 0, 1, 60.2, 0) // This node has its own slot.
 			w.run("slot", "a", 0, 1, 60.5, 0)
 		}},
+		{"wrong-script", func(w *world) { w.Executions = []Execution{{ID: w.Runs[0].ID, Script: "1", File: "2"}} }},
+		{"wrong-script", func(w *world) {
+			w.Executions, w.Stamps = []Execution{{ID: w.Runs[0].ID, Script: "1", File: "1"}}, map[int64]string{7: "2"}
+			w.Shown[ScriptedJob] = Records{Runs: []api.Run{{ID: w.Runs[0].ID, Version: 7}}}
+		}},
 		{"retry-stays", func(w *world) { w.retriedOn("a") }},
 		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},
