@@ -220,7 +220,7 @@ func (r *fileReader) read(src *source) *file {
 	if r.size > maxConfigSize {
 		r.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
 	}
-	checkMemory(r.collector, src, estimateJobs(src))
+	checkMemory(r.collector, src, estimateJobs(src), memoryPerJob)
 	if r.full {
 		return &file{src: src}
 	}

@@ -63,7 +63,7 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 			x.families[f.name] = f
 		}
 	}
-	if checkMemory(r.collector, lastFile, members); r.full {
+	if checkMemory(r.collector, lastFile, members, memoryPerMember); r.full {
 		return nil
 	}
 	var out []rawJob

@@ -14,6 +14,8 @@ import (
 const (
 	// memoryPerJob is the least that a job takes while it is loaded, in bytes.
 	memoryPerJob = 3 << 10
+	// memoryPerMember is memoryPerJob for a job of a family, which also has copies of its keys and variables.
+	memoryPerMember = 4 << 10
 	// heapStep is by how much the Go runtime extends its heap at least, in bytes.
 	heapStep = 64 << 20
 	// minCheckedJobs is a number of jobs for which memory is not checked.
@@ -30,11 +32,11 @@ func estimateJobs(src *source) int {
 
 // checkMemory rejects a file if a number of jobs need more memory than this process can get. Without
 // that, the kernel or the Go runtime would end the process, without a message for users.
-func checkMemory(out *collector, src *source, jobs int) {
+func checkMemory(out *collector, src *source, jobs int, perJob int64) {
 	if jobs <= minCheckedJobs {
 		return
 	}
-	need := int64(jobs) * memoryPerJob
+	need := int64(jobs) * perJob
 	if free := freeMemory(os.DirFS("/"), debug.SetMemoryLimit(-1)); need > free {
 		out.exceeded(src, "its jobs need at least "+strconv.FormatInt(need>>20, 10)+" MiB of memory, and the memory limits of this process leave only "+strconv.FormatInt(max(free, 0)>>20, 10)+" MiB")
 	}
