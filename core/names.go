@@ -16,7 +16,11 @@ type Names struct {
 }
 
 // NamedJob holds the name of a job and its renamedFrom setting, as they appear in the configuration.
-type NamedJob struct{ Name, RenamedFrom string }
+type NamedJob struct {
+	Name, RenamedFrom string
+	// HasRecords is set if the history has records under Name. It is needed only if RenamedFrom is set.
+	HasRecords bool
+}
 
 // NewNames returns a table that contains the given namings.
 func NewNames(namings []Naming) Names {
@@ -105,7 +109,7 @@ func (n Names) Resolve(jobs []NamedJob, found []Naming, isID func(name string) b
 	next.followEarlierRenames()
 	next.index()
 	for _, job := range jobs {
-		next.addRename(job, now)
+		next.addRename(job, isID, now)
 		next.keepStateInUse(job, isID)
 		next.nameFormer(job.Name)
 	}
@@ -145,10 +149,22 @@ func (n Names) oldestFirst() []Naming {
 }
 
 // addRename implements renamedFrom. The naming remains after renamedFrom is removed from the configuration.
-func (n Names) addRename(job NamedJob, now Time) {
-	known := n.byName[job.Name]
-	if job.RenamedFrom != "" && job.RenamedFrom != known.From {
-		n.give(job.Name, n.ID(job.RenamedFrom), job.RenamedFrom, now)
+func (n Names) addRename(job NamedJob, isID func(name string) bool, now Time) {
+	if job.RenamedFrom == "" || job.RenamedFrom == n.byName[job.Name].From {
+		return
+	}
+	id, holder := n.ID(job.RenamedFrom), n.ID(job.Name)
+	n.give(job.Name, id, job.RenamedFrom, now)
+
+	// If only the new name has a schedule, the job itself has run under that name, and renamedFrom was added afterwards.
+	belongedToOtherJob := job.HasRecords
+	if isID(string(holder)) {
+		belongedToOtherJob = isID(string(id))
+	}
+	if holder != id && belongedToOtherJob {
+		naming := n.byName[job.Name]
+		naming.Predecessor, naming.Taken = holder, now
+		n.byName[job.Name] = naming
 	}
 }
 
@@ -164,11 +180,11 @@ func (n Names) give(name string, id JobID, from string, now Time) {
 	n.byName[name] = naming
 }
 
-// keepStateInUse implements "a job that already runs under its new name stays there". Version 0.10
-// creates a state under the new name, either before an upgrade or during a downgrade.
+// keepStateInUse implements "a job that already runs under its new name stays there". That happens if renamedFrom is added
+// late, and version 0.10 has always created a state under the new name.
 func (n Names) keepStateInUse(job NamedJob, isID func(name string) bool) {
 	naming, id := n.byName[job.Name], JobID(job.Name)
-	if naming.Key == id && naming.ID != id && isID(job.Name) {
+	if naming.Key == id && naming.ID != id && naming.Predecessor != id && isID(job.Name) {
 		naming.ID, naming.At = id, naming.At+1
 		n.byName[job.Name] = naming
 	}
@@ -262,8 +278,14 @@ func (n *Names) index() {
 		if firstName := string(naming.ID); n.byName[firstName].ID == "" && !strings.HasSuffix(firstName, takenMark) {
 			add(naming.ID, firstName)
 		}
-		if naming.Predecessor != "" {
-			add(naming.Predecessor, naming.Name)
+	}
+	for _, naming := range namings {
+		if naming.Predecessor == "" {
+			continue
 		}
+		if len(n.byID[naming.Predecessor]) == 0 { // The job was deleted, and has lost its only name.
+			add(naming.Predecessor, naming.Name+deletedMark)
+		}
+		add(naming.Predecessor, naming.Name)
 	}
 }

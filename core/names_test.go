@@ -18,7 +18,7 @@ func loadFiles(names Names, start Time, configurations ...string) Names {
 		var jobs []NamedJob
 		for job := range strings.FieldsSeq(configuration) {
 			name, former, _ := strings.Cut(job, "<")
-			jobs = append(jobs, NamedJob{name, former})
+			jobs = append(jobs, NamedJob{Name: name, RenamedFrom: former})
 		}
 		names = names.Resolve(jobs, nil, noStateInUse, start+Time(i+1)*hour)
 	}
@@ -62,14 +62,14 @@ func TestNewNodeLearnsTheIDFromTheStates(t *testing.T) {
 	stored := loadFiles(Names{}, 0, "a", "b<a", "c<b").Stored("a")
 	for _, file := range []string{"c", "c<b", "b", "b<a"} {
 		name, former, _ := strings.Cut(file, "<")
-		names := loadFiles(Names{}, 10*hour, file).Resolve([]NamedJob{{name, former}}, stored, noStateInUse, 12*hour)
+		names := loadFiles(Names{}, 10*hour, file).Resolve([]NamedJob{{Name: name, RenamedFrom: former}}, stored, noStateInUse, 12*hour)
 		assert.Equal(t, JobID("a"), names.ID(name), "ID on a node with the file %s", file)
 		assert.Equal(t, name, names.Name("a"), "name on a node with the file %s", file)
 	}
 }
 
 func TestJobThatRunsUnderItsNewNameKeepsThatState(t *testing.T) {
-	names := Names{}.Resolve([]NamedJob{{"b", "a"}}, nil, func(name string) bool { return name == "b" }, hour)
+	names := Names{}.Resolve([]NamedJob{{Name: "b", RenamedFrom: "a"}}, nil, func(name string) bool { return name == "b" }, hour)
 	require.Equal(t, JobID("b"), names.ID("b"), "ID")
 	assert.Equal(t, "b", names.Present("a", 0), "job of the records with the former name")
 	assert.Equal(t, "a", names.First("b"), "name that identifies the alerts")
@@ -83,8 +83,8 @@ func TestJobWithANewStateKeepsAllFormerNames(t *testing.T) {
 		former []string
 		first  string
 	}{
-		"a second rename":                    {[]string{"a", "b<a", "c<b"}, NamedJob{"c", "b"}, []string{"b", "a"}, "c"},
-		"a node that loaded the rename late": {[]string{"a", "b<a", "a", "b<a"}, NamedJob{"b", "a"}, []string{"a"}, "a"},
+		"a second rename":                    {[]string{"a", "b<a", "c<b"}, NamedJob{Name: "c", RenamedFrom: "b"}, []string{"b", "a"}, "c"},
+		"a node that loaded the rename late": {[]string{"a", "b<a", "a", "b<a"}, NamedJob{Name: "b", RenamedFrom: "a"}, []string{"a"}, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			names := loadFiles(Names{}, 0, c.files...)
@@ -109,9 +109,38 @@ func TestJobWithANewStateLeavesOtherJobsTheirNames(t *testing.T) {
 			names := loadFiles(Names{}, 0, c.files...)
 			before := names.ID("a")
 			hasState := func(name string) bool { return slices.Contains(c.states, name) }
-			names = names.Resolve([]NamedJob{{"c", "b"}}, nil, hasState, 10*hour)
+			names = names.Resolve([]NamedJob{{Name: "c", RenamedFrom: "b"}}, nil, hasState, 10*hour)
 			assert.Equal(t, JobID("c"), names.ID("b"), "ID of the former name")
 			assert.Equal(t, before, names.ID("a"), "ID of the other job")
+		})
+	}
+}
+
+func TestRenamedJobTakesOnlyTheNameOfADeletedJob(t *testing.T) {
+	for name, c := range map[string]struct {
+		files, states []string
+		hasRecords    bool
+	}{
+		"both jobs have a schedule":   {[]string{"a b"}, []string{"a", "b"}, false},
+		"the job was deleted earlier": {[]string{"a b", "a"}, []string{"a"}, true},
+		"the jobs have no schedule":   {[]string{"a b"}, nil, true},
+		"the deleted job was renamed": {[]string{"a x", "a b<x"}, []string{"a", "x"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			names := loadFiles(Names{}, 0, c.files...)
+			job := NamedJob{Name: "b", RenamedFrom: "a", HasRecords: c.hasRecords}
+			hasState := func(name string) bool { return slices.Contains(c.states, name) }
+			for _, now := range []Time{10 * hour, 11 * hour} {
+				names = names.Resolve([]NamedJob{job}, nil, hasState, now)
+			}
+			onNewNode := Names{}.Resolve([]NamedJob{{Name: "b"}}, names.Stored("a"), noStateInUse, 12*hour)
+
+			for _, names := range []Names{names, onNewNode} {
+				assert.Equal(t, JobID("a"), names.ID("b"), "ID of the renamed job")
+				assert.Equal(t, "b", names.Present("a", hour), "job of an old record of the renamed job")
+				assert.Equal(t, "b", names.Present("b", 11*hour), "job of a new record")
+				assert.Equal(t, "b~old", names.Present("b", 3*hour), "job of a record of the deleted job")
+			}
 		})
 	}
 }

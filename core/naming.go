@@ -26,6 +26,9 @@ type Naming struct {
 // takenMark is appended to a name that is already the ID of a different job.
 const takenMark = "~new"
 
+// deletedMark is appended to the name of a deleted job once a renamed job has taken that name.
+const deletedMark = "~old"
+
 // isPlausible reports whether the naming is empty, or belongs in the state with the given key.
 func (n Naming) isPlausible(key string) bool {
 	const maxLength = 1000 // This is well above the length of a name.

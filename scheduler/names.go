@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -31,7 +32,9 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 	if known.IsEmpty() && !hasRenames && !found.isPending() {
 		return false
 	}
-	jobs := lists.Map(plan.Jobs, func(j *jobspec.Job) core.NamedJob { return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom} })
+	jobs := lists.Map(plan.Jobs, func(j *jobspec.Job) core.NamedJob {
+		return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom, HasRecords: j.RenamedFrom != "" && p.hasRecords(j, plan.Elect)}
+	})
 	scheduled := sync.OnceValue(p.scheduledJobs)
 	isID := func(name string) bool {
 		return slices.Contains(found.scheduled, core.JobID(name)) || scheduled()[core.JobID(name)]
@@ -43,6 +46,15 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 	}
 	p.history.SetNames(names, host)
 	return !slices.Equal(names.All(), known.All())
+}
+
+// hasRecords reports whether a job has runs or missed firings under its name. Unless one node runs the job for the cluster, only
+// the records of this node count, because other nodes may have loaded a rename earlier.
+func (p *jobTable) hasRecords(job *jobspec.Job, elect bool) bool {
+	if elect && job.ClusterPolicy != election.EveryNode {
+		return len(p.history.ClusterRunRefs(job.Name, 1))+len(p.history.ClusterMissed(job.Name, 1)) > 0
+	}
+	return len(p.history.RecentRunRefs(job.Name, 1))+len(p.history.Missed(job.Name, 1)) > 0
 }
 
 // scheduledJobs returns the jobs that the stored states schedule.
@@ -67,7 +79,7 @@ func (p *jobTable) notice(key string, s *core.State) {
 	}
 	if names := p.names(); !names.IsEmpty() {
 		for _, id := range s.ScheduledJobs(key) {
-			if naming := names.Naming(string(id)); naming.Key == id && naming.ID != id && p.configured(naming.Name) != nil {
+			if naming := names.Naming(string(id)); naming.Key == id && naming.ID != id && naming.Predecessor != id && p.configured(naming.Name) != nil {
 				p.found.scheduled = append(p.found.scheduled, id)
 			}
 		}

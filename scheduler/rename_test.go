@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -108,5 +109,24 @@ func TestRoundShowsTheRunOfAFormerName(t *testing.T) {
 
 		whole, _ := h.Dispatcher.Chains.Round("send", oneOClock)
 		assert.NotNil(t, whole.Steps[1].Run, "run of the renamed step")
+	})
+}
+
+func TestRenameOntoADeletedJobKeepsOnlyItsOwnWork(t *testing.T) {
+	inCluster(t, func(t *testing.T, cluster *cluster) {
+		cluster.a.runner.behave = func(job string, _ int) behaviour { return map[string]behaviour{"export-v2": {code: 1}}[job] }
+		retries := func(j *jobspec.Job) {
+			j.Retry = jobspec.Retry{Maximum: 1, InitialDelay: 20 * time.Minute, MaximumDelay: time.Hour, Multiplier: 1}
+		}
+		cluster.begin(testJob(t, "export", everyHour, onNode("a")), testJob(t, "export-v2", everyHour, onNode("a"), retries))
+		wait(70 * time.Minute)
+		cluster.reload(testJob(t, "export", everyHour, onNode("a"), retries, renamedFrom("export-v2")))
+		wait(30 * time.Minute)
+
+		var results []string
+		for _, run := range cluster.c.history.ClusterRuns("export", 10) {
+			results = append(results, fmt.Sprint(run.Attempt, " ", run.Outcome))
+		}
+		assert.Equal(t, []string{"1 failure", "2 success"}, results, "attempts of the renamed job")
 	})
 }
