@@ -228,6 +228,9 @@ func (s *sender) inferredRun(run *history.Run) bool {
 	run.Notes = []string{fmt.Sprintf("recorded by the confined worker %s for the node %.256q", s.name, run.Node)}
 	run.Node = ""
 	run.StartedAt = time.Time{}
+	if known != nil { // Without its start, the record would rank below the record of the run in progress.
+		run.StartedAt = known.StartedAt
+	}
 	return scheduler.IsRunID(run.ID)
 }
 

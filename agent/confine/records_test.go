@@ -178,3 +178,17 @@ func TestExcerptOmitsTheRecordsOfOnProblem(t *testing.T) {
 		t.Errorf("the worker gets %v", records)
 	}
 }
+
+func TestInferredLossEndsARunInProgress(t *testing.T) {
+	v := newVoter(t)
+	start := history.Run{ID: runID(1), Job: "sitemap", Node: "web2", StartedAt: time.Now().UTC().Add(-time.Hour)}
+	v.history.Replica.MergeEssentials([]history.Essential{{ReplicaID: "web2", Number: 1, Run: &start}})
+	require.Len(t, v.history.Running("sitemap"), 1, "runs in progress")
+
+	lost := history.Run{ID: start.ID, Job: start.Job, Node: start.Node, Inferred: true, Outcome: history.Lost, StartedAt: time.Now()}
+	got, err := v.submit(history.Entry{Run: &lost})
+	require.NoError(t, err)
+	require.Len(t, got, 1, "accepted entries")
+	assert.True(t, history.Record{Run: got[0].Run}.Replaces(history.Record{Run: &start}), "the loss should replace the start")
+	assert.WithinDuration(t, start.StartedAt, got[0].Run.StartedAt, 0, "start of the run")
+}
