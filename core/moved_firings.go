@@ -53,8 +53,10 @@ func (p *planner) finishWithMovedFirings(moves Moves, upTo Time) {
 
 	decided := s.decidedBeforeNext()
 	repeated, passed := moves(s.idleSince(decided), decided, s.Progress.Next, edited)
+	var lastPassed Time
 	for _, firings := range passed {
 		p.recordFirings(firings.Span, firings.Count, missed(Moved))
+		lastPassed = max(lastPassed, firings.Last)
 		if firings.First > max(s.Progress.Decided, s.Fence.UpTo, s.NeverStarted.last()) {
 			s.recordNeverStarted(instants{}, firings.Span, Missed)
 		}
@@ -66,6 +68,7 @@ func (p *planner) finishWithMovedFirings(moves Moves, upTo Time) {
 		}
 		s.Clocks.DecidedEarly.include(firings.Span)
 	}
+	s.Progress.Decided = max(s.Progress.Decided, lastPassed)
 	s.Progress.Next = s.Clocks.nextUndecided(c.Timetable, edited)
 	s.advance(c.Timetable, upTo)
 }

@@ -11,7 +11,8 @@ func (p *planner) changeTimetable() {
 	if !old.Follows(Never) {
 		p.recordFiringsBeforeRestart(since)
 	}
-	switch moves := p.movesOfEdit(); {
+	moves := p.movesOfEdit()
+	switch {
 	case old.IsNew():
 		since = p.beginState(since)
 	case old.Follows(Never) && c.lane() == Shared && !c.SingleNode:
@@ -29,9 +30,13 @@ func (p *planner) changeTimetable() {
 	p.recordTimetableChange(since)
 
 	since = max(since, p.state.Progress.Decided)
+	decided := since
+	if moves != nil { // The next edit needs the newest firing, to tell whether that firing has started.
+		decided = p.state.Progress.Decided
+	}
 	p.state.Backlog.Schedule = ""
 	p.state.Progress = Progress{
-		Timetable: c.Timetable.Sum, Since: since, Decided: since,
+		Timetable: c.Timetable.Sum, Since: since, Decided: decided,
 		Next: p.state.Clocks.nextUndecided(c.Timetable, since),
 	}
 }

@@ -59,3 +59,40 @@ func (f *fleet) editWorkingDay(restarts bool, term *terminal) {
 	assert.Contains(f.t, term.run(f.victim, "yacron2 status").output, "yacron2 repair late -from", "advice of status")
 	assert.Contains(f.t, term.run(f.victim, "yacron2 audit -from 2000-01-01").output, "none is unaccounted, and none ran twice", "audit")
 }
+
+// The job is due on Tuesday at 12:00. On Monday afternoon, somebody adds Tuesday to the holidays, and takes that back.
+func TestHolidayThatIsTakenBackKeepsItsFiring(t *testing.T) {
+	monday := time.Date(2000, time.January, 3, 15, 0, 0, 0, time.UTC)
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
+			inPlaces(t, "single", func(f *fleet) {
+				load := func(holidays ...string) {
+					job := object{"name": "pay", "schedule": "0 12 4 * *", "command": "0", "workingDay": "previous", "except": holidays}
+					f.loadOnAll(object{"jobs": []object{job}})
+					sleep(time.Minute)
+				}
+				waitUntil := func(at time.Time) {
+					f.victim.shutDown()
+					sleep(time.Until(at))
+					f.victim.start()
+					sleep(time.Minute)
+				}
+				load("2000-12-24")
+				waitUntil(monday)
+				load("2000-12-24", "2000-01-04")
+				load("2000-12-25", "2000-01-04")
+				if restarts {
+					f.victim.shutDown()
+					f.victim.write("jobs.yaml", object{"jobs": []object{{"name": "pay", "schedule": "0 12 4 * *", "command": "0", "workingDay": "previous"}}})
+					f.victim.start()
+					sleep(time.Minute)
+				} else {
+					load("2000-12-25")
+				}
+				waitUntil(monday.Add(21*time.Hour - 2*time.Minute))
+				sleep(10 * time.Minute)
+				assert.Len(f.t, f.processesOf("pay"), 1, "runs")
+			})
+		})
+	}
+}
