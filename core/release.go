@@ -16,7 +16,7 @@ type Release struct {
 	Run
 	Holder Holder
 	// Result is set if the run is over, but has left no record that proves its end. The Release then covers all claims.
-	// The holder sets it, except for Lost, which means that a user has given up the run of a silent holder.
+	// It is Lost if a user has given up the run, or if the holder has restarted and its journal lacks the run.
 	Result Result `json:",omitempty"`
 	// If Result is not set, the holder has not used, and will never use, its grants up to Token and
 	// its tickets up to Due. It may still claim the run again, with higher values.
@@ -85,12 +85,31 @@ func (l *Loop) releaseGrants(t *trackedChain) {
 			delete(t.proposedGrants, run)
 		}
 	}
+	l.releaseInheritedGrants(t)
 	for _, run := range t.endedRuns() {
 		e := t.journal[run]
 		hasRecord := e.Result == Succeeded || e.Result == Failed || e.Result == Lost
 		if !hasRecord && !e.released && l.clock.Wall-e.EndedAt >= releaseAfter {
 			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Result: e.Result})
 			e.released = true
+		}
+	}
+}
+
+// releaseInheritedGrants gives up the grants of an earlier agent process that are not in the journal. reportOwnRuns decides
+// that such runs are lost, but this node cannot store that decision.
+func (l *Loop) releaseInheritedGrants(t *trackedChain) {
+	s, err := t.decode(t.value)
+	if err != nil || l.clock.Uptime-t.failingSince < releaseAfter {
+		return
+	}
+	for r, w := range s.Rounds.all() {
+		run := t.chain.run(r, w)
+		if !w.isHeldBy(l.agent.Holder) || t.journal[run] != nil || t.unusedGrants[run] {
+			continue
+		}
+		if l.cluster.Facts(Shared, w.Job).releaseOf(run, w.Holder).Result == 0 {
+			l.out.Release = append(l.out.Release, Release{Run: run, Holder: w.Holder, Result: Lost})
 		}
 	}
 }

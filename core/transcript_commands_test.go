@@ -81,6 +81,11 @@ var faults = map[string]func(*node){
 		n.setCutOff(true)
 		n.stillHeard = true
 	},
+	"get-copies": func(n *node) {
+		for key, value := range n.store {
+			n.loop.Observe(key, value)
+		}
+	},
 	"forget-contact":       func(n *node) { n.lastContact = 0 },
 	"lose-contacts":        func(n *node) { n.losesContacts = true },
 	"drain":                func(n *node) { n.drained = true },

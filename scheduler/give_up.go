@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // This file implements "cancel -lost". The user's decision travels as a core.Release, which frees both the job's state
@@ -14,7 +15,7 @@ import (
 
 var errGivenUp = cancelError{Text: "a user gave the run up while its node did not answer", Code: history.Requested}
 
-// GiveUp makes the cluster record the job's runs on silent nodes as lost, waits until it has, and returns those nodes.
+// GiveUp makes the cluster record the job's abandoned runs as lost, waits until it has, and returns their nodes.
 // The error is ErrUnknownJob, ErrStopping or ErrUnconfirmed.
 func (d *Dispatcher) GiveUp(ctx context.Context, name string) (nodes []string, err error) {
 	d.mu.Lock()
@@ -28,8 +29,8 @@ func (d *Dispatcher) GiveUp(ctx context.Context, name string) (nodes []string, e
 	case d.plan.elect && !d.roles.reachable: // This node may be the one that is cut off.
 		return nil, ErrUnconfirmed
 	}
-	silent := slices.DeleteFunc(d.claimsOf(e), func(c core.Claim) bool { return d.roles.Presence(c.Holder) == core.Alive })
-	for _, c := range silent {
+	abandoned := slices.DeleteFunc(d.claimsOf(e), func(c core.Claim) bool { return !d.isAbandoned(e, c) })
+	for _, c := range abandoned {
 		node := cmp.Or(d.roles.nodeOf(c.Holder), "unknown")
 		nodes = append(nodes, node)
 		d.log.Warn("giving up a run on request", "job", name, "firing", timeOf(c.Firing), "node", node)
@@ -40,11 +41,24 @@ func (d *Dispatcher) GiveUp(ctx context.Context, name string) (nodes []string, e
 
 	ctx, cancel := context.WithTimeout(ctx, durationOf(core.RequestLimit))
 	defer cancel()
-	isGivenUp := func(c core.Claim) bool { return slices.Contains(silent, c) }
+	isGivenUp := func(c core.Claim) bool { return slices.Contains(abandoned, c) }
 	if d.mu.await(ctx, func() bool { return e.chain == nil || !slices.ContainsFunc(d.claimsOf(e), isGivenUp) }) != nil {
 		return nil, ErrUnconfirmed
 	}
 	return nodes, nil
+}
+
+// isAbandoned reports whether the holder of a run does not answer, or has recorded nothing about a run that was due long ago.
+func (d *Dispatcher) isAbandoned(e *trackedJob, c core.Claim) bool {
+	if d.roles.Presence(c.Holder) != core.Alive {
+		return true
+	}
+	isOverdue := c.Firing != 0 && d.now().Sub(timeOf(c.Firing)) > outcome.RecordWait
+	isOfClaim := func(r core.Record) bool {
+		return r.Firing == c.Firing && r.Request == c.Request && r.Attempt == c.Attempt
+	}
+	facts := d.roles.factsOf(e)
+	return isOverdue && c.Holder != d.me && !slices.ContainsFunc(slices.Concat(facts.Running, facts.Ended), isOfClaim)
 }
 
 // claimsOf returns the runs of a job that the shared state shows as granted.
