@@ -107,7 +107,7 @@ var mayImport = map[string][]string{
 	"scheduler/run/stdio":  {},
 	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/stdio"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp", "internal/clip"},
-	"scheduler/history":    {"internal/jobset", "core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/errortext", "internal/notify", "internal/timing", "internal/wallclock"},
+	"scheduler/history":    {"internal/jobset", "core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/errortext", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"internal/clip", "internal/jobset", "scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
 

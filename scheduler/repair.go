@@ -101,7 +101,7 @@ func (d *Dispatcher) dismissalNotes(name string, data []byte) (notes []history.A
 			return nil, ErrHalted
 		}
 		notes = append(notes, history.Annotation{
-			Kind: kind, Job: member.name, Node: d.node(), HostJob: member.job.Local, At: d.now(), Data: data,
+			Kind: kind, Job: member.name, Node: d.node(), HostJob: member.job.Local, EntryID: member.job.EntryID, At: d.now(), Data: data,
 		})
 	}
 	return notes, nil

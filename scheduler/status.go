@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -96,14 +97,28 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	return s, true
 }
 
+// lastRun returns JobStatus.LastRun. An entry of a crontab among the configuration files may have it under an earlier name.
+func (d *Dispatcher) lastRun(s *JobStatus) (last *history.Run) {
+	isOwn := func(run *history.Run) bool { return s.Has(s.Job.Name, history.Record{Run: run}) }
+	if run, ok := d.history.LastRun(s.Job.Name); ok && isOwn(&run) && len(s.EntryNames) <= 1 {
+		return new(run)
+	}
+	for _, name := range s.EntryNames {
+		for _, run := range d.history.RecentRunRefs(name, math.MaxInt) {
+			if isOwn(run) && (last == nil || run.FinishedAt.After(last.FinishedAt)) {
+				last = new(*run)
+			}
+		}
+	}
+	return last
+}
+
 // completeStatus adds LastRun, Lineage and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
-	if s.Job.Crontab != nil || !d.history.Names().IsEmpty() {
+	if s.Job.Entry != nil || !d.history.Names().IsEmpty() {
 		s.Lineage = d.history.LineageOf(s.Job.Name)
 	}
-	if last, ok := d.history.LastRun(s.Job.Name); ok && s.HasRun(&last) {
-		s.LastRun = new(last) // Using &last would allocate even for a job without runs.
-	}
+	s.LastRun = d.lastRun(s)
 	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)
 	}

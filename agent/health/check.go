@@ -100,7 +100,7 @@ func (s subject) inhibitedBy(c *condition) (checks []Check) {
 // undecidable returns an unknown check for each problem that could still exist although this node
 // does not see it. It also returns passing checks, which are exceptions to those unknown checks.
 func (s subject) undecidable() (checks []Check) {
-	if s.LastRun == nil && !s.ServiceIsUp || s.Misdated { // The node may lack the records.
+	if s.LastRun == nil && !s.ServiceIsUp && !s.IsNewEntry || s.Misdated { // The node may lack the records.
 		checks = append(checks, s.unknown(api.ConditionFailing, s.Host))
 		if len(s.Dismissed) == 0 || s.Misdated { // Otherwise the node has the record of the missed firing.
 			checks = append(checks, s.unknown(api.ConditionMissed, s.Host))

@@ -8,23 +8,18 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// isOfOtherEntry reports whether a record belongs to a different crontab entry, which had the job's name before an edit.
-func (e *evaluator) isOfOtherEntry(entryID string) bool {
-	return !e.Entry.Remote && history.IsOtherEntry(entryID, e.EntryIDs...)
-}
-
 // mayBeReassigned reports whether a problem that was reported under the job's name may have belonged to a different
 // crontab entry. A success then says nothing about that problem.
 func (e *evaluator) mayBeReassigned() bool {
+	if !e.IsConfiguredEntry {
+		return false
+	}
 	for _, run := range slices.Backward(e.Runs) {
-		if e.isOfOtherEntry(run.EntryID) || run.Job != e.Entry.Name && len(e.EntryIDs) > 0 {
-			return true
-		}
-		if !succeeded(run) || len(e.EntryIDs) == 0 {
-			return false
+		if hasMoved := run.Job != e.Entry.Name; hasMoved || !succeeded(run) {
+			return hasMoved
 		}
 	}
-	return len(e.EntryIDs) > 0
+	return true
 }
 
 // overlapsEarlierRun reports whether a run started while an earlier run was in progress on the same host.
@@ -49,11 +44,11 @@ func (s subject) failureAdvice(run *api.Run) string {
 	switch {
 	case mayBeLocked && s.Definition.InMachineCrontab:
 		return ifLocked + "set concurrencyPolicy: Forbid in crontabs.overrides. " + afterFix
-	case mayBeLocked && len(s.EntryIDs) > 0:
+	case mayBeLocked && s.IsConfiguredEntry:
 		return ifLocked + "turn the entry into a job with concurrencyPolicy: Forbid. " + afterFix
 	case silentExit && s.Definition.InMachineCrontab:
 		return ifNormal + "add it to failsWhen.exceptCodes in crontabs.overrides. " + afterFix
-	case silentExit && len(s.EntryIDs) > 0:
+	case silentExit && s.IsConfiguredEntry:
 		return ifNormal + "append `|| [ $? = 1 ]` to its command. " + afterFix
 	}
 	return afterFix

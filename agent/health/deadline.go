@@ -87,8 +87,6 @@ func (e *evaluator) lastResult() time.Time {
 		failedForGood := run.Outcome == history.Failure && run.RetryAt.IsZero() || run.IsDroppedRetry() || dismissals.HasRun(run)
 		polled := e.Definition.Sensor && run.Outcome == history.Failure
 		switch {
-		case e.isOfOtherEntry(run.EntryID):
-			return e.latest(last, run.FinishedAt, e.Firings.JobsLoaded)
 		case run.Outcome != history.Success && !failedForGood && !polled:
 		case run.IsBackfill() && !polled:
 			last = e.latest(last, run.Firing)
@@ -115,7 +113,7 @@ func (e *evaluator) watchedSince() time.Time {
 		}
 		since = e.latest(since, known)
 	}
-	if slices.ContainsFunc(e.Firings.Running, func(run history.Run) bool { return e.isOfOtherEntry(run.EntryID) }) {
+	if e.IsConfiguredEntry && len(e.Firings.Ended)+len(e.Firings.Running) == 0 { // The state may be that of the line's former entry.
 		return e.latest(since, loaded)
 	}
 	if firing := e.firingOfEarlierSchedule(); !firing.IsZero() {

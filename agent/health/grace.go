@@ -63,9 +63,6 @@ func (e *evaluator) runTimesOf(ended []*history.Run) GraceInput {
 		g.Retries, g.RetryDelays = 1, 2*e.Definition.Retry.MaximumDelay
 	}
 	for _, run := range slices.Backward(ended) {
-		if e.isOfOtherEntry(run.EntryID) {
-			break
-		}
 		took, known := run.Duration()
 		counts := !g.Measured || e.now.Sub(run.FinishedAt) <= RunTimeWindow // The newest success always counts.
 		if succeeded(run) && known && counts {

@@ -23,7 +23,7 @@ func (e *evaluator) longRun() *Outstanding {
 	allowed := max(e.runTimesOf(e.Firings.Ended).allowance(), e.Definition.SLA.MaxTimeSinceSuccess)
 	for i := range e.Firings.Running {
 		run := &e.Firings.Running[i]
-		if e.since(run.StartedAt) <= allowed || e.isOfOtherEntry(run.EntryID) || !e.isExpectedToEnd(run) {
+		if e.since(run.StartedAt) <= allowed || !e.isExpectedToEnd(run) {
 			continue
 		}
 		if !e.hasDetails() {
@@ -48,8 +48,7 @@ func (e *evaluator) firingOf(run *history.Run) time.Time {
 func (e *evaluator) isExpectedToEnd(run *history.Run) bool {
 	// Versions before 0.7 do not set FollowsSuccess.
 	isEarlierSuccess := func(other *history.Run) bool {
-		isSameEntry := other.EntryID == run.EntryID || slices.Contains(e.EntryIDs, other.EntryID)
-		return succeeded(other) && other.FinishedAt.Before(run.StartedAt) && isSameEntry
+		return succeeded(other) && other.FinishedAt.Before(run.StartedAt)
 	}
 	if run.FollowsSuccess || slices.ContainsFunc(e.Firings.Ended, isEarlierSuccess) {
 		return true

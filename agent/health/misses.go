@@ -69,7 +69,7 @@ func (e *evaluator) trimRepaired(m *history.Missed) bool {
 
 // isRelevant reports whether a missed firing can be a problem of the job as it is now.
 func (e *evaluator) isRelevant(m *history.Missed) bool {
-	if outcome.LosesNoWork(m.Code) || e.isOfOtherEntry(m.EntryID) {
+	if outcome.LosesNoWork(m.Code) {
 		return false
 	}
 	return e.counts(m.Node) && !e.isMisdated(m.Firing, m.At)

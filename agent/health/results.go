@@ -60,7 +60,9 @@ type Results struct {
 	// came before it.
 	FailedFirings map[string]api.Run
 	IsService     bool // The job keeps a process alive, so its firings do not matter.
-	Misdated      bool // The newest run is dated in the future, and was ignored.
+	// IsNewEntry is set for an entry of a crontab that has not run, and has taken the name of an entry that has.
+	IsNewEntry bool
+	Misdated   bool // The newest run is dated in the future, and was ignored.
 
 	Shared      FiringReport // Shared describes the firings of a job that one node runs for the cluster.
 	SwitchedOff bool         // The job is disabled by its configuration, and not because a machine cannot run it.
@@ -85,6 +87,7 @@ const (
 func (e *evaluator) evaluateResults() {
 	e.ignoreFutureRuns()
 	e.results.Reassigned = e.mayBeReassigned()
+	e.results.IsNewEntry = e.NameHasRuns && len(e.Runs) == 0
 	e.addRuns()
 	if e.Chained {
 		e.preferStoppedRounds()
@@ -173,9 +176,6 @@ func (e *evaluator) addRuns() {
 			seen++
 		}
 		if seen > completeRuns { // The success after an older run may have been dropped.
-			break
-		}
-		if e.isOfOtherEntry(run.EntryID) {
 			break
 		}
 		if !succeeded(run) && e.counts(run.Node) {

@@ -38,7 +38,7 @@ func (e *evaluator) streakOf(run *history.Run, before []*history.Run) Streak {
 		case !e.replaces(earlier.Node, run), earlier.Outcome == history.Cancelled && !e.wasKilled(earlier):
 		case succeeded(earlier) && earlier.IsForPastFiring(e.Chained) && earlier.Firing.Before(streak.Last):
 		case dismissals.HasRun(earlier):
-		case succeeded(earlier), e.isOfOtherEntry(earlier.EntryID):
+		case succeeded(earlier):
 			return streak
 		case !e.wasRepaired(earlier.Node, earlier.Firing):
 			streak.add(1, earlier)

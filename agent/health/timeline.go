@@ -16,10 +16,9 @@ type Policy struct {
 	Chained    bool          // The job is part of a chain.
 	PerHost    bool          // Each host of the job decides and runs its own firings.
 
-	// EntryIDs is set for an entry of a crontab among this node's configuration files. It lists the IDs under which the
-	// entry's records may be stored.
-	EntryIDs  []string
-	FirstName string // See history.Lineage.
+	// IsConfiguredEntry is set for an entry of a crontab among this node's configuration files.
+	IsConfiguredEntry bool
+	FirstName         string // See history.Lineage.
 
 	MinGrace time.Duration // MinGrace is health.minGrace of the evaluating node.
 	Exempt   bool          // The job matches health.except on the evaluating node, or on the host that owns the job.
@@ -45,6 +44,8 @@ type Timeline struct {
 	NewestSkip *scheduler.Skip
 	// Grants is set on a lease backend, where a new node does not receive all records of the nodes before it.
 	Grants []scheduler.Grant
+	// NameHasRuns is set for an entry of a crontab if any entry has run under the job's present name.
+	NameHasRuns bool
 	// SucceededElsewhere is set in the timeline of one host if the job has succeeded on any host.
 	SucceededElsewhere bool
 	// OwnRuns is set if all records are about this host, whatever node name they contain. It lists the runs that were

@@ -205,8 +205,6 @@ func (s *script) applySetting(event string, options map[string]string) {
 		s.status.Job.Crontab = new(jobspec.Crontab)
 	case "silence":
 		s.silences = append(s.silences, api.Silence{Match: "j", Node: options["on"]})
-	case "entry":
-		s.status.Job.EntryID = options["id"]
 	default:
 		s.t.Fatalf("unknown event %q", event)
 	}
@@ -215,7 +213,7 @@ func (s *script) applySetting(event string, options map[string]string) {
 // addRun records a run, in place of the record of its start.
 func (s *script) addRun(event string, period history.Span, node string, options map[string]string) {
 	run := &history.Run{
-		Job: cmp.Or(options["job"], "j"), Node: node, StartedAt: period.First, FinishedAt: period.Last, EntryID: s.status.Job.EntryID,
+		Job: cmp.Or(options["job"], "j"), Node: node, StartedAt: period.First, FinishedAt: period.Last,
 		Firing:   cmp.Or(s.time(options["backfill"]), s.time(options["firing"]), period.First),
 		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]), RepeatedAt: s.time(options["repeat"]),
 	}
@@ -255,7 +253,7 @@ func (s *script) policy() health.Policy {
 	job := s.status.Job
 	return health.Policy{
 		Definition: health.DefinitionOf(job), Splay: job.Splay, Chained: job.Chain != "", PerHost: len(s.places) == 1 || job.ClusterPolicy == election.EveryNode,
-		MinGrace: s.config.Health.MinGrace, Exempt: slices.Contains(s.config.Health.Except, "j"), EntryIDs: strings.Fields(job.EntryID),
+		MinGrace: s.config.Health.MinGrace, Exempt: slices.Contains(s.config.Health.Except, "j"),
 	}
 }
 

@@ -43,6 +43,9 @@ func (e *evaluator) pendingFiring(limit time.Time) time.Time {
 		return time.Time{} // This avoids the slow search for the previous firing.
 	}
 	scheduledSince := cmp.Or(progress.Since, e.Clock.Adjust(e.Firings.JobsLoaded))
+	if e.IsConfiguredEntry { // An earlier firing may belong to the entry that had this line before.
+		scheduledSince = e.latest(scheduledSince, e.Firings.JobsLoaded)
+	}
 	if due := e.previousFiring(limit); due.After(scheduledSince) && contains(progress.Pending, due) {
 		return due
 	}

@@ -145,6 +145,7 @@ const maxFormerNames = 16
 
 func (s Summary) bounded() history.Lineage {
 	l := history.Lineage{FormerNames: s.FormerNames[:min(len(s.FormerNames), maxFormerNames)], SharedNames: s.SharedNames}
+	l.EntryIDs, l.EntryNames = s.EntryIDs[:min(len(s.EntryIDs), maxFormerNames)], s.EntryNames[:min(len(s.EntryNames), maxFormerNames)]
 	if election.Printable(s.FirstName, history.MaxName) {
 		l.FirstName = s.FirstName
 	}

@@ -170,6 +170,9 @@ func (s *snapshot) withPresentNames(changed map[history.HostJob]bool) map[histor
 		if name := s.cfg.History.PresentName(&history.Run{Job: change.Job}); name != "" {
 			changed[history.HostJob{Node: change.Node, Job: name}] = true
 		}
+		for _, name := range s.cfg.History.EntriesNamed(change.Job) {
+			changed[history.HostJob{Node: change.Node, Job: name}] = true
+		}
 	}
 	return changed
 }

@@ -17,19 +17,21 @@ import (
 // records of other jobs that have had one of these names. The history itself resolves the names of all other jobs.
 type lineageHistory struct {
 	History
+	job     string
 	lineage history.Lineage
 }
 
 // withPredecessors adds the records of a job's former names to the records of the job.
 func withPredecessors(records History, job *scheduler.JobStatus) History {
-	isResolved := job.Host == "" && job.Job.Crontab == nil
-	if isResolved || len(job.FormerNames) == 0 && len(job.SharedNames) == 0 {
+	isResolved := job.Host == "" && job.Job.Entry == nil
+	if isResolved || len(job.FormerNames)+len(job.SharedNames)+len(job.EntryIDs) == 0 {
 		return records
 	}
-	return lineageHistory{records, job.Lineage}
+	return lineageHistory{records, job.Job.Name, job.Lineage}
 }
 
-// Listed returns the records that the lists of a job show. Those of a crontab entry leave out its predecessors.
+// Listed returns the records that the lists of a job show. Those of an entry of the machine's crontabs leave out its
+// predecessors, because an edit that changes its name also changes its command.
 func Listed(records History, job scheduler.JobStatus) History {
 	if job.Job.Crontab != nil {
 		return records
@@ -39,9 +41,9 @@ func Listed(records History, job scheduler.JobStatus) History {
 
 // underAllNames returns the last n results of a query for all names of a job. isOwn says which results belong to the job.
 func underAllNames[T any](h lineageHistory, job string, n int, query func(string, int) []T, isOwn func(T) bool, compare func(a, b T) int) []T {
-	all := slices.Clone(query(job, n))
-	for _, name := range h.lineage.FormerNames {
-		all = append(all, query(name, n)...)
+	var all []T
+	for _, name := range h.lineage.AllNames(job) {
+		all = append(all, query(name, math.MaxInt)...)
 	}
 	all = slices.DeleteFunc(all, func(result T) bool { return !isOwn(result) })
 	slices.SortStableFunc(all, compare)
@@ -51,15 +53,15 @@ func underAllNames[T any](h lineageHistory, job string, n int, query func(string
 func byEnd(a, b *history.Run) int { return a.FinishedAt.Compare(b.FinishedAt) }
 
 func (h lineageHistory) ClusterRunRefs(job string, n int) []*history.Run {
-	return underAllNames(h, job, n, h.History.ClusterRunRefs, h.lineage.HasRun, byEnd)
+	return underAllNames(h, job, n, h.History.ClusterRunRefs, h.hasRunRef, byEnd)
 }
 
 func (h lineageHistory) RecentRunRefs(job string, n int) []*history.Run {
-	return underAllNames(h, job, n, h.History.RecentRunRefs, h.lineage.HasRun, byEnd)
+	return underAllNames(h, job, n, h.History.RecentRunRefs, h.hasRunRef, byEnd)
 }
 
 func (h lineageHistory) Polls(job string) []*history.Run {
-	return underAllNames(h, job, math.MaxInt, unlimited(h.History.Polls), h.lineage.HasRun, byEnd)
+	return underAllNames(h, job, math.MaxInt, unlimited(h.History.Polls), h.hasRunRef, byEnd)
 }
 
 func (h lineageHistory) ClusterRuns(job string, n int) []history.Run {
@@ -78,7 +80,11 @@ func (h lineageHistory) ended(job string, n int, query func(string, int) []histo
 	return underAllNames(h, job, n, query, h.hasRun, func(a, b history.Run) int { return byEnd(&a, &b) })
 }
 
-func (h lineageHistory) hasRun(r history.Run) bool { return h.lineage.HasRun(&r) }
+func (h lineageHistory) hasRun(r history.Run) bool { return h.hasRunRef(&r) }
+
+func (h lineageHistory) hasRunRef(r *history.Run) bool {
+	return h.lineage.Has(h.job, history.Record{Run: r})
+}
 
 func (h lineageHistory) Running(job string) []history.Run {
 	byStart := func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) }
@@ -94,13 +100,13 @@ func (h lineageHistory) Missed(job string, n int) []history.Missed {
 }
 
 func (h lineageHistory) missed(job string, n int, query func(string, int) []history.Missed) []history.Missed {
-	isOwn := func(m history.Missed) bool { return h.lineage.Had(m.Job, m.At) }
+	isOwn := func(m history.Missed) bool { return h.lineage.Has(job, history.Record{Missed: &m}) }
 	return underAllNames(h, job, n, query, isOwn, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
 }
 
 func (h lineageHistory) Annotations(kind, job string) []history.Annotation {
 	annotations := func(name string, _ int) []history.Annotation { return h.History.Annotations(kind, name) }
-	isOwn := func(n history.Annotation) bool { return h.lineage.Had(n.Job, n.At) }
+	isOwn := func(n history.Annotation) bool { return h.lineage.Has(job, history.Record{Annotation: &n}) }
 	return underAllNames(h, job, math.MaxInt, annotations, isOwn, func(a, b history.Annotation) int { return a.At.Compare(b.At) })
 }
 

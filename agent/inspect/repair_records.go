@@ -54,7 +54,7 @@ func (s recordSources) combine(names []string, host string) (all recordSource) {
 
 // namesOf returns the present and the former names of a job.
 func (r *repairInquiry) namesOf(job *scheduler.JobStatus) []string {
-	return lists.Distinct(slices.Concat([]string{job.Job.Name}, job.FormerNames, r.cfg.History.Names().Former(job.Job.Name)))
+	return lists.Distinct(slices.Concat(job.AllNames(job.Job.Name), r.cfg.History.Names().Former(job.Job.Name)))
 }
 
 // addRecords adds the records of all jobs.
@@ -257,18 +257,8 @@ func (r *repairInquiry) isOfJob(record history.Record, c *repair.Chain, j *repai
 	if !r.runs.alone && record.IsOfHostJob() != j.Local && c.Host != r.runs.Node {
 		return false
 	}
-	var entry string
-	if record.Run != nil {
-		entry = record.Run.EntryID
-	} else if record.Missed != nil {
-		entry = record.Missed.EntryID
-	}
-	switch {
-	case j.EntryID != "" && history.IsOtherEntry(entry, r.cfg.History.EntryIDs(j.EntryID)...):
-		return false
-	case status.Host != "" || j.Crontab != nil:
-		isItsName := record.Job() == j.Name || slices.Contains(status.FormerNames, record.Job())
-		return isItsName && status.Had(record.Job(), record.Time())
+	if status.Host != "" || j.Crontab != nil {
+		return slices.Contains(status.AllNames(j.Name), record.Job()) && status.Has(j.Name, record)
 	}
 	return r.cfg.History.JobOf(record) == j.Name
 }

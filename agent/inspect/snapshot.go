@@ -39,7 +39,6 @@ type snapshot struct {
 	// Only jobs with problems need these.
 	drains      func() map[string]health.Drains
 	busyPeriods map[limitOn][]history.Span
-	entries     func() map[string]history.EntryRecords
 	membership  func() health.Membership
 	followers   map[string]map[string][]string // see followersOn
 }
@@ -53,7 +52,6 @@ func (in *Inspector) snapshot() *snapshot {
 	}
 	s.clockOffsets = s.view.ClockOffsets()
 	s.busyPeriods = make(map[limitOn][]history.Span)
-	s.entries = sync.OnceValue(in.cfg.History.RecordsByEntry)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = make(map[string]map[string][]string)

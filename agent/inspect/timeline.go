@@ -28,9 +28,8 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 	}
 	isOwn := s.runs.alone || s.runs.HostOf(*status) == s.runs.Node
 	s.addRecords(&t, s.runs.Of(*status), isOwn)
-	s.addMovedRecords(&t)
 	if status.Job.Poll != nil {
-		t.Polls = s.runs.Of(*status).Polls(status.Job.Name)
+		t.Polls = s.runs.Shown(*status).Polls(status.Job.Name)
 	}
 	verdict := s.evaluate(t)
 	verdict.GroupByError(s.cfg.History.ErrorLines)
@@ -44,7 +43,7 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 	policy := health.Policy{
 		Definition: health.DefinitionOf(job), Splay: t.Status.Delay, Chained: t.Status.Chained, PerHost: s.perHost(job),
 		MinGrace: settings.MinGrace, Exempt: t.Status.ExemptOnHost || jobset.MatchAny(settings.Except, job.Name),
-		EntryIDs: s.cfg.History.EntryIDs(job.EntryID), FirstName: t.Status.FirstName,
+		IsConfiguredEntry: job.EntryID != "", FirstName: t.Status.FirstName,
 	}
 	t.Clock = s.clock.Corrections(t.Timestamps)
 	t.Dismissals = func(node string) history.Dismissals { return s.Dismissals(t.Status, node) }
@@ -73,6 +72,7 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 // addRecords adds the runs and the missed firings. isOwn says that all of them are about this host.
 func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 	job := t.Status.Job
+	t.NameHasRuns = job.EntryID != "" && len(records.Recent(job.Name, 1)) > 0
 	records.History = withPredecessors(records.History, t.Status)
 	t.Runs = records.Recent(job.Name, math.MaxInt)
 	t.Misses = records.ClusterMissed(job.Name, ShownMissed)
@@ -92,21 +92,6 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 			t.Placement.Departed = append(t.Placement.Departed, node)
 		}
 	}
-}
-
-// addMovedRecords adds the records that a crontab entry has under earlier names, until it has run under its present name.
-// Otherwise a new line at the top of a crontab would resolve all failures below it.
-func (s *snapshot) addMovedRecords(t *health.Timeline) {
-	id := t.Status.Job.EntryID
-	if id == "" {
-		return
-	}
-	if n := len(t.Runs); n > 0 && !history.IsOtherEntry(t.Runs[n-1].EntryID, s.cfg.History.EntryIDs(id)...) {
-		return
-	}
-	moved := s.entries()[id]
-	t.Runs = append(t.Runs, moved.Runs...)
-	t.Misses = append(t.Misses, moved.Missed...)
 }
 
 // nodesWithProblems returns the nodes that have a missed firing or an unsuccessful run in a timeline.
@@ -182,6 +167,7 @@ func (s *snapshot) upstream(job, nodeFilter string, round time.Time) health.Upst
 func (s *snapshot) details(t *health.Timeline) *health.Details {
 	job, all := t.Status.Job, s.cfg.History
 	records, nodeFilter := s.followedRecords(job)
+	records = withPredecessors(records, t.Status)
 	runner := cmp.Or(nodeFilter, job.Decide(s.elect, s.view).Owner)
 	details := &health.Details{
 		Pauses:    append(all.Pauses.PeriodsWith(job.Name, job.Labels), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),

@@ -79,8 +79,9 @@ type Annotation struct {
 	Job  string    `json:"job,omitempty"`
 	Node string    `json:"node,omitempty"`
 	At   time.Time `json:"at"`
-	// HostJob is as in Run.
-	HostJob bool `json:"host_job,omitempty"`
+	// HostJob and EntryID are as in Run.
+	HostJob bool   `json:"host_job,omitempty"`
+	EntryID string `json:"entry,omitempty"`
 	// Standing is set if the annotation applies until the next annotation with the same Kind, Job and Node. The archive
 	// keeps a standing annotation until its successor is due for pruning too.
 	Standing bool            `json:"standing,omitempty"`

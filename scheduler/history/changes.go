@@ -35,6 +35,8 @@ type changes struct {
 	self      string                   // FileConfig.Node
 	writer    *writer                  // nil without a file
 	names     atomic.Pointer[jobNames] // nil until there are names; changed only while mu is held
+	// configuredEntries is nil until SetEntries is called. It is changed only while mu is held.
+	configuredEntries atomic.Pointer[entryIndex]
 
 	mu       sync.RWMutex // guards what follows, and the parts
 	closed   bool

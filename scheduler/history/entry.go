@@ -5,18 +5,63 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // The entries of a crontab among the configuration files are named after their line numbers, so an edit can give a name
-// to a different command. Runs, misses and pauses therefore also record an entry ID, which identifies the command.
+// to a different command. Records and pauses therefore also record an entry ID, which identifies the command.
 //
 // Each node stores a pause under the name that the entry has in the node's own configuration. The pause thus applies to
 // the right command even while the nodes have different versions of the crontab.
 
-// IsOtherEntry reports whether a record was made for a different command than the job with the same name has now. The
-// arguments are entry IDs. Records of versions before 0.7 have none.
-func IsOtherEntry(ofRecord string, ofJob ...string) bool {
-	return ofRecord != "" && !slices.Contains(ofJob, ofRecord)
+// maxEntryNames is how many names of an entry are remembered.
+const maxEntryNames = 16
+
+// EntryID returns the ID of the crontab entry that a record belongs to. It is "" for other jobs, and in some older records.
+func (r Record) EntryID() string {
+	switch {
+	case r.Run != nil:
+		return r.Run.EntryID
+	case r.Missed != nil:
+		return r.Missed.EntryID
+	}
+	return r.Annotation.EntryID
+}
+
+// addNames completes CrontabEntry.Names with the present names, and with the names in the recent records, which other nodes
+// may have written.
+func (h *DB) addNames(entries []CrontabEntry) {
+	if len(entries) == 0 {
+		return
+	}
+	recorded := make(map[string][]string)
+	for _, r := range h.Records() {
+		if id := r.EntryID(); id != "" && !slices.Contains(recorded[id], r.Job()) {
+			recorded[id] = append(recorded[id], r.Job())
+		}
+	}
+	for i := range entries {
+		e := &entries[i]
+		names := slices.Clone(e.Names)
+		for _, id := range e.ids() {
+			names = append(names, slices.Sorted(slices.Values(recorded[id]))...)
+		}
+		former := slices.DeleteFunc(lists.Distinct(names), func(name string) bool { return name == e.Name })
+		e.Names = tail(append(former, e.Name), maxEntryNames)
+	}
+}
+
+// jobOf returns the present name of the entry that a record belongs to. If that entry was removed and a different entry has
+// its name, the result is the entry's ID, which is the name of no job.
+func (x entryIndex) jobOf(r Record) string {
+	if e := x.byID[r.EntryID()]; e != nil {
+		return e.Name
+	}
+	if x.byName[r.Job()] != nil {
+		return r.EntryID()
+	}
+	return r.Job()
 }
 
 // resolve returns a pause with the present ID and name of its entry, or of the line that has replaced the entry. If
@@ -40,16 +85,10 @@ func (x entryIndex) resolve(p Pause) Pause {
 	return p
 }
 
-func (s *Pauses) configuredEntries() entryIndex {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.entries
-}
-
 // setEntries returns CrontabEdit.LostPauses.
 func (s *Pauses) setEntries(entries entryIndex, machine nameIndex, vanished []CrontabEntry, now time.Time) (lost []Pause) {
 	_ = s.change(func() { // fails only after Close
-		s.entries = entries
+		s.configuredEntries.Store(&entries)
 		lost = s.movePausesOfMachine(machine, vanished, now)
 		s.moveOwnPauses()
 		s.moveClusterPauses()
@@ -61,7 +100,7 @@ func (s *Pauses) setEntries(entries entryIndex, machine nameIndex, vanished []Cr
 func (s *Pauses) moveOwnPauses() {
 	moved := map[string]Pause{}
 	for name, old := range s.own {
-		if p := s.underPresentName(s.entries.resolve(old)); p != old {
+		if p := s.underPresentName(s.currentEntries().resolve(old)); p != old {
 			if other, taken := moved[p.Job]; !taken || p.endsAfter(other) {
 				moved[p.Job] = p
 			}
@@ -80,7 +119,7 @@ func (s *Pauses) moveOwnPauses() {
 func (s *Pauses) moveClusterPauses() {
 	var moved []ClusterPause
 	for name, p := range s.cluster {
-		if resolved := s.entries.resolve(p.Pause); resolved != p.Pause {
+		if resolved := s.currentEntries().resolve(p.Pause); resolved != p.Pause {
 			p.Pause = resolved
 			moved = append(moved, p)
 			delete(s.cluster, name)
@@ -92,36 +131,4 @@ func (s *Pauses) moveClusterPauses() {
 			s.apply(p)
 		}
 	}
-}
-
-// EntryRecords holds the recent records of one crontab entry, oldest first, including the records under its earlier
-// names. The records must not be changed.
-type EntryRecords struct {
-	Runs   []*Run
-	Missed []Missed
-}
-
-// RecordsByEntry returns the records of all entries, by their present IDs.
-func (h *DB) RecordsByEntry() map[string]EntryRecords {
-	byEntry := make(map[string]EntryRecords)
-	entries := h.Pauses.configuredEntries()
-	for _, r := range h.Records() {
-		switch {
-		case r.Run != nil && r.Run.EntryID != "":
-			id := entries.currentID(r.Run.EntryID)
-			records := byEntry[id]
-			records.Runs = append(records.Runs, r.Run)
-			byEntry[id] = records
-		case r.Missed != nil && r.Missed.EntryID != "":
-			id := entries.currentID(r.Missed.EntryID)
-			records := byEntry[id]
-			records.Missed = append(records.Missed, *r.Missed)
-			byEntry[id] = records
-		}
-	}
-	for _, records := range byEntry {
-		slices.SortFunc(records.Runs, compareRuns)
-		slices.SortFunc(records.Missed, func(a, b Missed) int { return compareMissed(&a, &b) })
-	}
-	return byEntry
 }

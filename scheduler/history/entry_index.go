@@ -1,24 +1,32 @@
 package history
 
-import "slices"
+import (
+	"iter"
+	"slices"
+)
 
 // entryIndex finds the entries of the crontabs among the configuration files. It is never changed.
 type entryIndex struct {
 	byName     map[string]*CrontabEntry
 	byID       map[string]*CrontabEntry // also by the former IDs that no other entry has now
 	byPosition map[string]*CrontabEntry
+	// byFormerName lists the present names of the entries under each of their CrontabEntry.Names.
+	byFormerName map[string][]string
 }
 
 func indexEntries(entries []CrontabEntry) entryIndex {
 	index := entryIndex{
 		byName: map[string]*CrontabEntry{}, byID: map[string]*CrontabEntry{},
-		byPosition: map[string]*CrontabEntry{},
+		byPosition: map[string]*CrontabEntry{}, byFormerName: map[string][]string{},
 	}
 	for i := range entries {
 		e := &entries[i]
 		index.byName[e.Name] = e
 		index.byID[e.ID] = e
 		index.byPosition[e.Position] = e
+		for _, name := range e.Names {
+			index.byFormerName[name] = append(index.byFormerName[name], e.Name)
+		}
 	}
 	for i := range entries {
 		e := &entries[i]
@@ -30,22 +38,19 @@ func indexEntries(entries []CrontabEntry) entryIndex {
 	return index
 }
 
-// currentID returns the ID that the entry with a recorded ID has now.
-func (x entryIndex) currentID(id string) string {
-	if e := x.byID[id]; e != nil {
-		return e.ID
-	}
-	return id
-}
+// HasEntries reports whether any entry is configured.
+func (h *DB) HasEntries() bool { return len(h.currentEntries().byName) > 0 }
 
-// EntryIDs returns the ID of an entry together with its former IDs. It returns nil for "".
-func (h *DB) EntryIDs(id string) []string {
-	if id == "" {
-		return nil
+// EntriesNamed returns the present names of the entries that have or have had a name.
+func (h *DB) EntriesNamed(name string) []string { return h.currentEntries().byFormerName[name] }
+
+// EntryNames yields the present and former names of the entries that selects accepts by their present names.
+func (h *DB) EntryNames(selects func(job string) bool) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for name, entries := range h.currentEntries().byFormerName {
+			if slices.ContainsFunc(entries, selects) && !yield(name) {
+				return
+			}
+		}
 	}
-	ids := []string{id}
-	if e := h.Pauses.configuredEntries().byID[id]; e != nil {
-		ids = append(ids, e.FormerIDs...)
-	}
-	return ids
 }

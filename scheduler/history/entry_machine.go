@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // The records and pauses of an entry of the machine's crontabs have only its name, and an edit can give that name to a
@@ -13,7 +15,7 @@ import (
 const maxVanished = 1000
 
 // Lineage holds the earlier names of a job. A job can have earlier names if it has the renamedFrom setting, or if it
-// is an entry in one of the machine's crontabs, where an edit can change its name.
+// is an entry of a crontab, where an edit can change its name.
 type Lineage struct {
 	FormerNames []string `json:"former_names,omitempty"`
 	// FirstName identifies the entry's problems, so that an alert stays open when the entry is renamed. It may be "".
@@ -21,6 +23,27 @@ type Lineage struct {
 	// SharedNames lists the names of the entry that a different entry has had too, with the period in which the name
 	// belonged to this entry. The period excludes First, and a zero time is no limit.
 	SharedNames map[string]Span `json:"shared_names,omitempty"`
+
+	// These are set only for an entry of a crontab among the configuration files. They list the IDs and the names under which
+	// its records may be stored.
+	EntryIDs   []string `json:"entry_ids,omitempty"`
+	EntryNames []string `json:"entry_names,omitempty"`
+}
+
+// AllNames returns the names under which the records of a job may be stored, given its present name.
+func (l Lineage) AllNames(job string) []string {
+	return lists.Distinct(slices.Concat([]string{job}, l.FormerNames, l.EntryNames))
+}
+
+// Has reports whether a record under one of the names of a job belongs to that job.
+func (l Lineage) Has(job string, r Record) bool {
+	switch {
+	case len(l.EntryIDs) == 0:
+		return l.Had(r.Job(), r.Time())
+	case r.EntryID() == "":
+		return r.Job() == job
+	}
+	return slices.Contains(l.EntryIDs, r.EntryID())
 }
 
 // Had reports whether one of the entry's names belonged to the entry at an instant.
@@ -28,9 +51,6 @@ func (l Lineage) Had(name string, at time.Time) bool {
 	period := l.SharedNames[name]
 	return (period.First.IsZero() || at.After(period.First)) && (period.Last.IsZero() || !at.After(period.Last))
 }
-
-// HasRun reports whether a run under one of the entry's names is a run of this entry.
-func (l Lineage) HasRun(r *Run) bool { return l.Had(r.Job, r.began()) }
 
 // began returns the start of a run, or its end if it never started.
 func (r *Run) began() time.Time {
@@ -147,6 +167,9 @@ func (x nameIndex) isForOtherEntry(p *ClusterPause) bool {
 func (h *DB) LineageOf(job string) Lineage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
+	if e := h.currentEntries().byName[job]; e != nil {
+		return Lineage{EntryIDs: e.ids(), EntryNames: e.Names}
+	}
 	e := h.Pauses.machine.byName[job]
 	if e == nil {
 		return lineageOfRenamed(h.Names(), job)
@@ -166,7 +189,7 @@ func (h *DB) PresentName(r *Run) string {
 func (s *Pauses) presentName(job, entryID string, at time.Time) string {
 	e := s.machine.holderAt(job, at)
 	if entryID != "" {
-		e = s.entries.byID[entryID]
+		e = s.currentEntries().byID[entryID]
 	}
 	if e != nil {
 		return e.Name

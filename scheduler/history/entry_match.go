@@ -39,6 +39,8 @@ type CrontabEntry struct {
 	FormerIDs []string `json:"former,omitempty"` // the IDs of its predecessors, oldest first
 	FirstID   string   `json:"first,omitempty"`  // the ID of its first predecessor
 	Moved     bool     `json:"moved,omitempty"`  // the entry does not continue the line that had this Position before
+	// Names lists the names that an entry among the configuration files has had, ending with its present name.
+	Names []string `json:"names,omitempty"`
 
 	// These are set only for an entry of the machine's crontabs.
 	SharedNames map[string]Span `json:"shared_names,omitempty"` // see Lineage
@@ -57,6 +59,7 @@ type CrontabEntry struct {
 func (h *DB) SetEntries(configured, ofMachine []CrontabEntry) {
 	matchEntries(h.storedEntries(entriesValue), configured)
 	h.trimLineages(configured, func(_ string, r *Run) string { return r.EntryID })
+	h.addNames(configured)
 
 	now := h.now().UTC()
 	before := slices.Concat(h.storedEntries(machineEntriesValue), h.storedEntries(vanishedEntriesValue))
@@ -188,7 +191,7 @@ func (e *CrontabEntry) follow(old *CrontabEntry) {
 	e.previousID = old.ID
 	e.FirstID = cmp.Or(old.FirstID, old.ID)
 	e.Moved = old.Moved || old.Position != e.Position
-	e.SharedNames = old.SharedNames
+	e.SharedNames, e.Names = old.SharedNames, old.Names
 	e.addFormerIDs(slices.Concat([]string{old.Replaced}, old.FormerIDs, []string{old.ID})...)
 }
 

@@ -35,10 +35,17 @@ func (c *changes) currentNames() *jobNames { return cmp.Or(c.names.Load(), &jobN
 // JobOf returns the present name of the job that a record belongs to.
 func (c *changes) JobOf(r Record) string {
 	names := c.currentNames()
-	if names.IsEmpty() || r.IsOfHostJob() && names.host != "" && r.Node() != names.host {
+	switch {
+	case r.IsOfHostJob() && names.host != "" && r.Node() != names.host:
 		return r.Job()
+	case r.EntryID() != "":
+		return c.currentEntries().jobOf(r)
 	}
 	return names.Present(r.Job(), core.TimeOf(r.Time()))
+}
+
+func (c *changes) currentEntries() *entryIndex {
+	return cmp.Or(c.configuredEntries.Load(), &entryIndex{})
 }
 
 // SetNames stores the names of the jobs, and files the records and pauses under the present names. host is the name of this

@@ -72,7 +72,6 @@ type Pauses struct {
 	patterns []ClusterPause               // the entries of cluster that are patterns
 	jobs     []string                     // sorted, from the last Prune
 	prunedTo time.Time                    // zero before the first Prune
-	entries  entryIndex                   // see SetEntries
 	machine  nameIndex                    // the entries of the machine's crontabs
 	labels   map[string]map[string]string // see SetLabels
 	lastEdit CrontabEdit
@@ -135,7 +134,7 @@ func (s *Pauses) concernsJobs(p Pause) bool {
 // is in effect, but may not survive a restart.
 func (s *Pauses) Set(pause Pause) error {
 	err := s.change(func() {
-		pause = s.entries.resolve(pause)
+		pause = s.currentEntries().resolve(pause)
 		s.end(pause.Job, pause.Since)
 		s.own[pause.Job] = pause
 		s.writer.put(key{bucketPauses, pause.Job}, pause)

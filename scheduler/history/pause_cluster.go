@@ -124,7 +124,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
 	err := s.change(func() {
-		pause = s.entries.resolve(pause)
+		pause = s.currentEntries().resolve(pause)
 		known, ok := s.cluster[pause.key()]
 		revision := max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli())))
 		p = ClusterPause{Pause: pause, Revision: revision, Over: over}
@@ -148,7 +148,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 	_ = s.change(func() {
 		for _, p := range pauses {
-			p.Pause = s.entries.resolve(p.Pause)
+			p.Pause = s.currentEntries().resolve(p.Pause)
 			p.Earlier = tail(p.Earlier, earlierKept)
 			switch known, ok := s.cluster[p.key()]; {
 			case !ok && s.obsolete(p):

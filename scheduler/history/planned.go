@@ -129,7 +129,7 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 		if p.IsOver(now) { // The decision must fit into the room of the period that it ends.
 			p.Note, p.By = "", ""
 		}
-		if entry := s.pauses.entries.byName[p.Match]; entry != nil && !p.Pattern {
+		if entry := s.pauses.currentEntries().byName[p.Match]; entry != nil && !p.Pattern {
 			p.EntryID = entry.ID
 		}
 		for _, known := range s.pauses.planned {

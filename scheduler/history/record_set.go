@@ -112,7 +112,7 @@ func (b *recordSet) keepMissed(k *record[Missed]) {
 // hasSuccess reports whether the job of a run of this node has a success on record.
 func (b *recordSet) hasSuccess(run *Run) bool {
 	isSuccess := func(k *record[Run]) bool {
-		return k.value.Outcome == Success && !IsOtherEntry(k.value.EntryID, run.EntryID)
+		return k.value.Outcome == Success && (k.value.EntryID == "" || k.value.EntryID == run.EntryID)
 	}
 	if slices.ContainsFunc(b.own.runs.of(run.Job), isSuccess) {
 		return true

@@ -79,7 +79,7 @@ type Run struct {
 
 	// HostJob is set if the job belongs only to Node. Jobs with the same name on other nodes are different jobs.
 	HostJob bool `json:"host_job,omitempty"`
-	// EntryID is set for an entry of a crontab among the configuration files. See IsOtherEntry.
+	// EntryID is set for an entry of a crontab among the configuration files. See entry.go.
 	EntryID string `json:"entry,omitempty"`
 
 	// Outlived is set if the job was renamed or removed during the run.

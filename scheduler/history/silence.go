@@ -70,13 +70,13 @@ const (
 // Silences stores the decisions of all nodes on silences.
 type Silences struct {
 	kv      *LocalKV
-	entries func() entryIndex
+	entries func() *entryIndex
 	planned Planned
 }
 
 // Silences returns the part of the DB that stores silences.
 func (h *DB) Silences() Silences {
-	return Silences{kv: h.LocalKV, entries: h.Pauses.configuredEntries, planned: h.Planned()}
+	return Silences{kv: h.LocalKV, entries: h.currentEntries, planned: h.Planned()}
 }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each

@@ -89,6 +89,6 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.NodeFilter))
 	return Record{Annotation: &history.Annotation{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, At: o.Firing.UTC(), Data: data,
-		Job: job.Name, Node: by.Node, HostJob: job.HostJob,
+		Job: job.Name, Node: by.Node, HostJob: job.HostJob, EntryID: job.EntryID,
 	}}
 }

@@ -11,7 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -120,6 +123,13 @@ func TestMovedLinesPassNoProblemToADifferentCommand(t *testing.T) {
 		setCrontab("1_003", "1_004", "1_005", failing, paused, neverRun)
 		f.expectOpen(10*time.Minute, "failure "+f.victim.name+" crontab:4")
 		f.expectOpen(45*time.Minute, "failure "+f.victim.name+" crontab:4")
+
+		for job, want := range map[string][]string{"crontab:1": {api.OutcomeSuccess}, "crontab:4": {api.OutcomeFailure}} {
+			recent := lists.Map(get[api.Runs](f.victim, "/jobs/"+job+"/runs?scope=cluster").Runs, func(r api.Run) string { return r.Outcome })
+			assert.Equal(f.t, want, lists.Distinct(recent), "results in the recent runs of %s", job)
+			archived := lists.Map(get[api.RunPage](f.victim, "/runs?job="+job).Runs, func(r api.RunRecord) string { return r.Run.Outcome })
+			assert.Equal(f.t, recent, archived, "results in the archived runs of %s", job)
+		}
 	})
 }
 

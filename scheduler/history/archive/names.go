@@ -12,7 +12,9 @@ import (
 // prepare lets a query resolve the names of renamed jobs.
 func (a *Archive) prepare(q *Query) { q.recent = a.cfg.Recent }
 
-func (q *Query) hasRenames() bool { return len(q.RenamedOnHosts) > 0 || !q.recent.Names().IsEmpty() }
+func (q *Query) hasRenames() bool {
+	return len(q.RenamedOnHosts) > 0 || !q.recent.Names().IsEmpty() || q.recent.HasEntries()
+}
 
 // jobOf returns the present name of the job that a record belongs to.
 func (q *Query) jobOf(r history.Record) string {
@@ -26,7 +28,8 @@ func (q *Query) jobOf(r history.Record) string {
 func (q *Query) selectsRecord(r history.Record) bool {
 	job := q.jobOf(r)
 	isAllowed := (q.Allow == nil || q.Allow(job)) && (q.AllowRecord == nil || q.AllowRecord(r, job))
-	return (q.matches(job) || q.matches(r.Job())) && isAllowed && q.selectsStatus(r.Status())
+	matchesFormerName := q.matches(r.Job()) && !q.isSharedName(r.Job())
+	return (q.matches(job) || matchesFormerName) && isAllowed && q.selectsStatus(r.Status())
 }
 
 // formerNames returns the names whose records may belong to a selected job, although the query may not select those names.
@@ -47,6 +50,9 @@ func (q *Query) formerNames() map[string]bool {
 			}
 		}
 	}
+	for name := range q.recent.EntryNames(q.SelectsJob) {
+		former[name] = true
+	}
 	for old, present := range q.RenamedOnHosts {
 		if q.SelectsJob(present) {
 			former[old.Job] = true
@@ -56,4 +62,6 @@ func (q *Query) formerNames() map[string]bool {
 }
 
 // isSharedName reports whether the records with a name may belong to different jobs.
-func (q *Query) isSharedName(job string) bool { return q.recent.Names().Naming(job).Taken != 0 }
+func (q *Query) isSharedName(job string) bool {
+	return q.recent.Names().Naming(job).Taken != 0 || len(q.recent.EntriesNamed(job)) > 0
+}

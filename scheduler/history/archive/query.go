@@ -231,7 +231,7 @@ func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run
 
 // Run returns the record of an ended run of a job under any of its names, if the file has it.
 func (a *Archive) Run(job, id string) (history.Run, bool) {
-	for _, name := range append([]string{job}, a.cfg.Recent.Names().Former(job)...) {
+	for _, name := range lists.Distinct(append(a.cfg.Recent.LineageOf(job).AllNames(job), a.cfg.Recent.Names().Former(job)...)) {
 		if run, found := a.runNamed(name, id); found {
 			return run, a.cfg.Recent.JobOf(history.Record{Run: &run}) == job
 		}
