@@ -284,6 +284,7 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	go func() {
 		a.change.Lock()
 		a.stopped = true
+		a.rememberLeaseNodes() // The other nodes may have stopped a moment ago.
 		a.change.Unlock()
 		close(settled)
 	}()

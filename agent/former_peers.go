@@ -220,9 +220,6 @@ func (a *Agent) startPeerWatch() {
 		cancel()
 		select {
 		case <-done:
-			a.change.Lock()
-			defer a.change.Unlock()
-			a.rememberLeaseNodes() // The other nodes may have stopped a moment ago.
 			return nil
 		case <-limit.Done():
 			return limit.Err()
