@@ -18,7 +18,7 @@ type job struct {
 	judge.Job
 	// fails is a shell expression that is not 0 if a run fails. s is the second of the firing, and a the attempt.
 	fails    string
-	prologue string // the first lines of its command
+	prologue string // the first lines of its command, which run with -e
 	script   string // further commands
 	tag      string // that selects its Nodes; "" is that of the tagged nodes
 	ownGroup bool   // its script runs under timeout(1), which creates a process group of its own
@@ -167,7 +167,7 @@ const (
 
 // command returns the job's script, which records its end even after a failure. A short echo is a single write, so lines of the journal do not interleave.
 func (j job) command() string {
-	script := "set +e\n" + j.prologue + `cd "$` + dirVariable + `"
+	script := j.prologue + "set +e\n" + `cd "$` + dirVariable + `"
 f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
 echo "start $YACRON2_RUN_ID $(date +%s%N) ` + j.Name + ` $f $a $` + nodeVariable + `" >>` + journalFile + `
 { read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null

@@ -18,11 +18,11 @@ const (
 )
 
 // needyJob returns a job for the tagged nodes that fails on one of them. All agents share one file system, so the path
-// of its program leads through their working directories.
+// of its program leads through their working directories. The agents check only the first word of the command.
 func needyJob() job {
 	return job{
 		Job:      judge.Job{Name: "needy", Period: 3 * time.Second, Nodes: tagged, Unready: unreadyNode},
-		prologue: "/proc/self/cwd/" + programFile + " 2>/dev/null; result=$?\n",
+		prologue: "/proc/self/cwd/" + programFile + " 2>/dev/null && :; result=$?\n",
 		fails:    "result",
 	}
 }
