@@ -108,6 +108,6 @@ func setDirModes(top string, mode fs.FileMode) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
-		return os.Chmod(path, mode)
+		return os.Chmod(path, mode) //nolint:gosec // Only this account can change these directories.
 	})
 }

@@ -137,5 +137,5 @@ func writeFile(path string, content []byte) error {
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		return err
 	}
-	return os.Chmod(path, readOnly)
+	return os.Chmod(path, readOnly) //nolint:gosec // The gate keeps other accounts out.
 }
