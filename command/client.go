@@ -88,7 +88,9 @@ func probe(network, address string) error {
 // A command that only reads says which agent it asks.
 func (c *command) checkOneAgent() error {
 	own, packaged := "unix://"+c.Account.Socket, "unix://"+c.Socket
-	if c.address != "" || c.client.Address() != own || c.Socket == "" || probe("unix", c.Socket) != nil {
+	hasChosenOwn := c.address == "" && c.client.Address() == own
+	bothAnswer := hasChosenOwn && c.Socket != "" && probe("unix", c.Socket) == nil
+	if !bothAnswer {
 		return nil
 	}
 	if c.uses == changesAgent {
