@@ -153,8 +153,8 @@ test-costly: build ## Run only the short tests that make test skips
 	pattern=$$(sh scripts/costly-tests $(COSTLY_FILES)) && $(SHORTTEST) -run "$$pattern" $(sort $(dir $(COSTLY_FILES)))
 
 .PHONY: test-sim
-test-sim: ## Run the simulation and the property tests of the core with fixed seeds
-	GOGC=400 $(GOTEST) -skip '^TestMutants' ./core/... ./election ./test/simulation
+test-sim: ## Run each scenario of the simulation with two fixed seeds; make test-long has ten
+	YACRON2_SIM_RUNS=2 GOGC=400 $(GOTEST) $(RUN) '^TestScenarios$$' ./test/simulation
 
 .PHONY: test-gossip
 test-gossip: ## Run the long tests of gossip and the agent, with clusters in one process
@@ -168,9 +168,13 @@ test-problems: ## Check in simulated time that no job stops silently after MISTA
 	GOGC=400 $(GOTEST) $(RUN) '^TestNoJobStopsSilently$$/($(MISTAKES))' ./test/agentsim
 	GOGC=400 $(GOTEST) $(RUN) '^TestMaintenanceSendsNoMessage$$|^TestInterruptedJobsFinish$$' ./test/agentsim
 
+# Only make test-long runs these. They wait for minutes, or repeat other tests with an older agent or with
+# Consul sessions that expire early.
+SLOW_STORE_TESTS := ^TestUpgrade|^TestLeaseDoesNotGrow|^TestDrain$$/^kubernetes$$|^TestConformance$$/^early$$|WithEarlyExpiry$$
+
 .PHONY: test-stores
-test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
-	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/backends ./lease/...
+test-stores: stores ## Test against the real etcd, Consul and Kubernetes, except SLOW_STORE_TESTS
+	$(GOTEST) -p 2 -skip '$(SLOW_STORE_TESTS)' ./test/backends ./lease/...
 
 .PHONY: test-examples
 test-examples: stores ## Install the Helm chart into a real API server, and run the recipes that need no container
@@ -181,8 +185,8 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 	$(GOTEST) -p 1 ./test/uitest ./tools/site
 
 .PHONY: test-chaos
-test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
-	$(MAKE) chaos CHAOS_SETUP='consul kubernetes etcd gossip3 single' CHAOS_TIME=30s CHAOS_SEED=1
+test-chaos: stores ## Run the outside checker for 30 seconds on etcd, on gossip and on a single agent, with a fixed seed
+	$(MAKE) chaos CHAOS_SETUP='etcd gossip3 single' CHAOS_TIME=30s CHAOS_SEED=1
 
 .PHONY: race
 race: ## Run the short tests under the race detector; needs a C compiler
@@ -204,7 +208,7 @@ test-arm: ## Run the smoke test with the arm64 binary; needs Linux and qemu-user
 PODMAN = $(shell command -v podman)
 
 # The targets of each part of make test-full.
-FULL_long  := test-short ui test-wine test-arm modelcheck test-long fuzz
+FULL_long  := test-short ui cross test-wine test-arm modelcheck test-long fuzz
 FULL_race  := race race-long
 FULL_hosts  = netns systemd test-guest $(if $(PODMAN),test-image image containers)
 FULL_chaos := test-chaos full-chaos/all upgrades full-chaos/packets full-chaos/soak
@@ -403,11 +407,14 @@ PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./l
 	./ui/... ./internal/exposition ./internal/pki ./internal/version
 
 .PHONY: cross
-cross: bin/sourcevet ## Type-check and vet everything for other systems, and the program for 32 bits
-	GOOS=darwin $< $(PKGS)
-	GOOS=freebsd $< $(PKGS)
+cross: cross-windows ## Type-check and vet everything for other systems, and the program for 32 bits
+	GOOS=darwin bin/sourcevet $(PKGS)
+	GOOS=freebsd bin/sourcevet $(PKGS)
+	GOARCH=arm bin/sourcevet .
+
+.PHONY: cross-windows
+cross-windows: bin/sourcevet ## Type-check and vet the program for Windows, which differs most from Linux
 	GOOS=windows $< $(PROGRAM) ./test/smoke
-	GOARCH=arm $< .
 
 bin/sourcevet: tools/lint/go.mod tools/lint/sourcevet/main.go
 	cd tools/lint && $(GO) build -o ../../$@ ./sourcevet

@@ -19,8 +19,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The parts are defined in .ci/run. Each has its own machine here, so gossip and race add no time.
-        part: [basic, static, simulation, gossip, stores, chaos, browser, race]
+        # The parts are defined in .ci/run. Each has its own machine here, so the parts that run only if named add no time.
+        part: [basic, costly, static, simulation, stores, chaos, browser, gossip, race, problems, systems]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:
