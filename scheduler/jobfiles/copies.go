@@ -212,7 +212,7 @@ func (c *Copies) Failure(n Need) error {
 }
 
 // HoldLeftovers keeps the copies of earlier agents until release is called. It is for a run that this agent has taken
-// over, whose processes may have dropped the Variable by which leftovers are otherwise known to be in use.
+// over, whose processes may have overwritten the variables and arguments that otherwise show a leftover to be in use.
 func (c *Copies) HoldLeftovers() (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

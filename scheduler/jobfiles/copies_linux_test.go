@@ -170,6 +170,18 @@ func TestLeftoverStaysWhileItIsUsed(t *testing.T) {
 	testutil.Await(t, "the leftover is removed", func() bool { return !exists(left.area.path) })
 }
 
+func TestArgumentShowsThatAnAreaIsUsed(t *testing.T) {
+	area := filepath.Base(publicDir(t))
+	require.False(t, isUsedByProcess(area), "no process should name the area yet")
+	job := exec.CommandContext(t.Context(), "sh", "-c", "read line", "/"+area+"/script")
+	input, err := job.StdinPipe()
+	require.NoError(t, err)
+	require.NoError(t, job.Start())
+	testutil.Await(t, "the process is found", func() bool { return isUsedByProcess(area) })
+	input.Close()
+	require.Error(t, job.Wait(), "the job ends with its input")
+}
+
 func TestCloseLeavesNothing(t *testing.T) {
 	parent := publicDir(t)
 	c := NewCopies([]string{parent})

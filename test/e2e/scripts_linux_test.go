@@ -101,7 +101,7 @@ func TestRunKeepsItsFilesThroughACrashAndAnUpgrade(t *testing.T) {
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a"}, Durable: true})
 	n := c.Nodes[0]
 	n.WriteFile("jobs.yaml", "jobs: [{name: slow, schedule: manual, script: slow.sh, files: [data]}]")
-	// The last process has no variable that names the copy.
+	// Only the arguments of the last process name the copy.
 	wait := s.script(`touch started; await continue; cat "$0/data" >result`)
 	n.WriteFile("slow.sh", fmt.Sprintf("#!/bin/sh\nprintf %%s \"$YACRON2_FILES\" >%s/copy\nexec env -i sh -c '%s' \"$YACRON2_FILES\"\n", s.dir, wait))
 	n.WriteFile("data", "old")
