@@ -43,7 +43,7 @@ var mayImport = map[string][]string{
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "core", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
-	"agent/repair": {"api", "core", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/shell", "internal/timing"},
+	"agent/repair": {"api", "core", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "internal/shell", "internal/timing"},
 	"agent/inspect": {"agent/audit", "agent/repair", "internal/jobset", "agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
 		"api", "core", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/httpapi": {"agent/repair", "internal/jobset", "agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
@@ -53,7 +53,7 @@ var mayImport = map[string][]string{
 	"agent/audit/trail": {"internal/jobset", "agent/audit", "agent/config", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/lists", "internal/timing", "internal/clip"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/lists"},
 	"agent/alarm":       {"internal/jobset", "agent/health", "agent/hostjobs", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"internal/jobset", "agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
+	"agent/health":      {"internal/jobset", "agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "scheduler/outcome", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"internal/jobset", "agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "scheduler/run", "scheduler/run/stdio", "internal/safefile", "internal/clip"},
@@ -90,6 +90,7 @@ var mayImport = map[string][]string{
 	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
+	"scheduler/ledger":  {"election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/timing", "internal/wallclock"},
 	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/lists", "internal/timing"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
 
@@ -174,7 +175,7 @@ var testsMayImport = map[string][]string{
 	"*": {"test/lib/testutil", "test/lib/webhooktest", "internal/pki", "store/storetest"},
 
 	".":            {"api"},
-	"agent/repair": {"agent/config"},
+	"agent/repair": {"agent/config", "agent/health", "scheduler/schedule"},
 	"agent/health": {"agent/config", "scheduler/schedule"},
 	"agent":        {"ui", "test/lib/realstore", "internal/exposition", "test/lib/openapi"},
 	"agent/alarm":  {"scheduler/schedule"},
@@ -214,7 +215,7 @@ var testsMayImport = map[string][]string{
 // pureImports are the only packages that election and core may name: no clock, no
 // goroutine, no I/O, no randomness of its own.
 var pureImports = []string{
-	"bytes", "cmp", "container/heap", "container/list", "crypto/sha256", "encoding/binary",
+	"bytes", "cmp", "container/heap", "container/list", "crypto/sha256", "encoding/base64", "encoding/binary",
 	"encoding/hex", "encoding/json", "errors", "fmt", "hash", "hash/fnv", "iter", "maps", "math", "math/bits",
 	"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique",
 }
@@ -327,7 +328,7 @@ func TestProgramLinksNoAssertionLibrary(t *testing.T) {
 
 func TestImportsOfPurePackages(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if covers([]string{"election", "core/...", "agent/health", "agent/repair"}, p.path()) {
+		if covers([]string{"election", "core/...", "agent/health", "agent/repair", "scheduler/ledger"}, p.path()) {
 			checkPure(t, p)
 		}
 	}

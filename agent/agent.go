@@ -20,6 +20,7 @@ import (
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -200,6 +201,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.drains.Start()
 	a.startSelfReports()
 	a.startSweeper()
+	a.startMarks()
 	if !a.opts.Dev && a.opts.Machine == nil {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
@@ -232,6 +234,24 @@ func (a *Agent) startSweeper() {
 	}}
 	sweeper.Start()
 	a.down.push("former hosts", sweeper.Stop)
+}
+
+// startMarks starts advancing the marks of the jobs with onMissed: run-all.
+func (a *Agent) startMarks() {
+	ctx, cancel := context.WithCancel(context.Background())
+	var done sync.WaitGroup
+	done.Go(func() {
+		for wait := time.Second; timing.Sleep(ctx, wait) == nil; wait = inspect.MarkInterval {
+			if a.change.TryLock() {
+				a.inspector.UpdateMarks()
+				a.change.Unlock()
+			}
+		}
+	})
+	a.down.pushFunc(func() {
+		cancel()
+		done.Wait()
+	})
 }
 
 // startSelfReports starts publishing this node's own status to the other nodes.

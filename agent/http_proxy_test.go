@@ -36,7 +36,7 @@ func TestSignInThroughProxy(t *testing.T) {
 		{"staff", "POST /jobs/mine-job/pause", nil, 403, "none of your groups"},
 		{"team", "GET /jobs/hidden-job", nil, 404, ""},
 		{"team", "POST /jobs/hidden-job/pause", nil, 404, ""},
-		{"staff | team|other", "GET /token", nil, 200, `"name":"ada","scope":"operate","limited":true,"proxy":true`},
+		{"staff | team|other", "GET /token", nil, 200, `"name":"ada","scope":"operate","limited":true,"jobs":["mine-*"],"proxy":true`},
 		{"staff|team", "GET /jobs/hidden-job", nil, 200, ""},
 		{"staff|team", "POST /jobs/mine-job/pause", nil, 200, `"by":"ada"`},
 		{"staff|team", "POST /jobs/hidden-job/pause", nil, 403, "none of your groups"},

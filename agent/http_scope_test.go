@@ -173,13 +173,13 @@ func TestTroublesOfAllNodes(t *testing.T) {
 	}
 	fail, long := merge(
 		history.Entry{Number: 1, Run: ran("b1", "node-b", history.Failure, 3*time.Minute), Output: []history.Line{{Stream: "stderr", Text: "no space left "}, {Stream: "stdout", Text: "bye"}, {Stream: "stderr"}}},
-		history.Entry{Number: 2, Run: ran("c1", "node-c", history.Success, 2*time.Minute)},
+		history.Entry{Number: 2, Run: ran("c1", "node-c", history.Success, 4*time.Minute)},
 		history.Entry{Number: 3, Missed: missed("no-quorum", 2*time.Minute)},
 		history.Entry{Number: 4, Missed: missed("running", time.Minute)})
 	assert.Equal(t, []string{"node-b"}, fail.FailingOn, "nodes on which the job fails")
 	assert.Equal(t, "no space left", fail.LastError, "last error")
 	require.NotNil(t, fail.LastRun, "last run")
-	assert.Equal(t, api.OutcomeSuccess, fail.LastRun.Outcome, "outcome of the last run")
+	assert.Equal(t, api.OutcomeFailure, fail.LastRun.Outcome, "outcome of the last run")
 	assert.WithinDuration(t, now.Add(time.Hour), fail.LastRun.RetryAt.Time, 0, "time of the retry")
 	require.NotNil(t, long.Missed, "missed firing")
 	assert.Equal(t, "no-quorum", long.Missed.Code, "code of the missed firing")

@@ -51,6 +51,7 @@ type monitoringConfig struct {
 
 func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {
 	reports := newSender(b, c.storage, c.dispatcher)
+	reports.IsFailing = func(job string) bool { return c.inspector().IsFailing(job) }
 	down.push("reporters", limited(reportStopLimit, reports.Reporter.Stop))
 	losses := notifier.NewLossReporter(notifier.LossConfig{
 		Sender:   reports,

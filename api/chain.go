@@ -37,6 +37,11 @@ type Step struct {
 	State  string `json:"state,omitempty"`
 	Reason string `json:"reason,omitempty"` // why it waits, failed or cannot run, in words
 	Run    *Run   `json:"run,omitempty"`    // its newest attempt, if that has ended
+	// Standing is one of the Standing constants, and Why explains StandingUnknown and StandingNotNeeded. Stopped is set if the
+	// round has stopped at this job, so that a retry begins here. All are absent in version 0.11.
+	Standing string `json:"standing,omitempty"`
+	Why      string `json:"why,omitempty"`
+	Stopped  bool   `json:"stopped,omitempty"`
 	// Node and StartedAt describe the newest attempt, even if it is still running.
 	Node      string  `json:"node,omitempty"`
 	StartedAt Instant `json:"started_at,omitzero"`

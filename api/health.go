@@ -52,6 +52,11 @@ const (
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 
+	// CodeUndone is used with ConditionMissed. The job has onMissed: run-all and has succeeded again, but earlier firings are
+	// still undone.
+	CodeUndone = "undone"
+	// CodeUndoneForgotten is used only in onProblem, with KindTrouble. Retention has deleted the record of such a firing.
+	CodeUndoneForgotten = "undone-forgotten"
 	// CodeJobRemoved is used only in onProblem, for a run that has failed after its job was removed or renamed.
 	CodeJobRemoved = "job-removed"
 	// CodeFileEmptied is used only in onProblem, for a configuration file that had jobs and has become empty.
@@ -97,6 +102,11 @@ type Condition struct {
 	Failures int     `json:"failures,omitempty"`
 	Since    Instant `json:"since,omitzero"`
 
+	// Undone describes the firings that have failed or were missed. It is absent for other conditions.
+	Undone *Undone `json:"undone,omitempty"`
+
+	// Remedy has the parts of Command. It is absent if the command is not about the job, and in version 0.11.
+	Remedy *Remedy `json:"remedy,omitempty"`
 	// Rerun is set if Command runs past firings again.
 	Rerun *Rerun `json:"rerun,omitempty"`
 

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -13,8 +14,11 @@ type RepairQuery struct {
 	From, To string
 	// Node limits the plan to the jobs that each host runs for itself, and to that host.
 	Node string
-	// Lost includes work that may have been done, and Paused includes the firings that a pause has skipped.
+	// Lost includes work that may have been done. Paused includes the firings that a pause has skipped, and without From,
+	// it adds each job's last pause to the plan.
 	Lost, Paused bool
+	// Latest plans only the newest firing of each job. The earlier firings get the state RepairEarlier.
+	Latest bool
 }
 
 // RepairPlan is the response to GET /repair.
@@ -24,10 +28,21 @@ type RepairPlan struct {
 	Dismissals []Dismissal `json:"dismissals,omitempty"`
 	// Dismissed is set if the plan leaves out firings or runs because they were dismissed.
 	Dismissed bool `json:"dismissed,omitempty"`
+	// Latest repeats RepairQuery.Latest, which version 0.11 ignores.
+	Latest bool `json:"latest,omitempty"`
 	// Gaps lists the periods for which the agent lacks records, so that it may have overlooked failures.
 	Gaps []AuditPeriod `json:"gaps,omitempty"`
 	// Notes has other things that the user should know, such as the nodes that are down.
 	Notes []string `json:"notes,omitempty"`
+}
+
+// RunsJobRepeatedly reports whether the plan repairs several firings of one job.
+func (p *RepairPlan) RunsJobRepeatedly() bool {
+	firings := make(map[[2]string]int)
+	return slices.ContainsFunc(p.Work, func(w RepairWork) bool {
+		firings[[2]string{w.Job, w.Host}] += len(w.Firings)
+		return firings[[2]string{w.Job, w.Host}] > 1
+	})
 }
 
 // The values of RepairWork.State. Only RepairReady is repaired. Later versions may add states.
@@ -48,6 +63,7 @@ const (
 	RepairJobDisabled = "disabled"
 	RepairUnscheduled = "unscheduled" // the present schedule lacks the firings
 	RepairManual      = "manual"      // a run without a firing has failed
+	RepairEarlier     = "earlier"     // with RepairQuery.Latest: to be dismissed once the newest firing is repaired
 )
 
 // RepairLeftAlone begins the RepairWork.Action of all states but RepairReady and RepairRepeating. The reason follows.
@@ -59,11 +75,13 @@ type RepairWork struct {
 	Host   string `json:"host,omitempty"` // set if each host of a cluster runs the job for itself
 	State  string `json:"state"`
 	Action string `json:"action"` // in words
+	// Reason says why the firings are not repaired. It is absent in version 0.11.
+	Reason string `json:"reason,omitempty"`
 	// Steps lists the jobs that have failed or were missed, and at which the repair begins.
 	Steps []string `json:"steps,omitempty"`
 
 	Count int     `json:"count"`
-	More  bool    `json:"more,omitempty"` // further firings follow, because a plan has at most 1,000 for each job and state
+	More  bool    `json:"more,omitempty"` // further firings follow, because the size of a plan is limited
 	First Instant `json:"first"`          // for RepairManual, the start of the run
 	Last  Instant `json:"last"`
 
@@ -105,7 +123,8 @@ func (c *Client) RepairPlan(ctx context.Context, q RepairQuery) (RepairPlan, err
 		}
 		return ""
 	}
-	path := withQuery("/repair", "from", q.From, "to", q.To, "node", q.Node, "lost", flag(q.Lost), "paused", flag(q.Paused))
+	path := withQuery("/repair", "from", q.From, "to", q.To, "node", q.Node, "lost", flag(q.Lost), "paused", flag(q.Paused),
+		"latest", flag(q.Latest))
 	return get[RepairPlan](ctx, c, q.addTo(path))
 }
 

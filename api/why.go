@@ -42,6 +42,9 @@ type Why struct {
 	Placements map[string]string `json:"placements,omitempty"`
 	// RecordsFrom is set if there are no Runs, and the node may lack records from before that instant.
 	RecordsFrom Instant `json:"records_from,omitzero"`
+	// Standings lists the recent firings that are not simply done, oldest first. If the request asks about a specific time, it
+	// has that firing, unless the agent has no record of it.
+	Standings []Standing `json:"standings,omitempty"`
 	// Dismissals lists the recent dismissals, or those that cover the requested time, oldest first.
 	Dismissals []Dismissal `json:"dismissals,omitempty"`
 	// FailsSince is the applied version that changed the job between its last success and the failure that

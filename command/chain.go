@@ -129,6 +129,11 @@ func chainRows(steps []api.Step) (rows [][]string) {
 				below = ""
 			}
 			row := []string{indent + branch + s.Name, s.State, s.Node, instantText(s.StartedAt), "", s.Reason}
+			if isSettled := s.Standing == api.StandingNotNeeded; isSettled && endedBadly(*s) {
+				row[1] += " (not needed)"
+			} else if api.IsLeft(s.Standing) && s.State == api.StepSucceeded {
+				row[1] += " (trial)"
+			}
 			if others := slices.DeleteFunc(slices.Clone(s.After), func(name string) bool { return name == parent }); len(others) > 0 {
 				row[0] += " (also after " + strings.Join(others, ", ") + ")"
 			}

@@ -179,8 +179,14 @@ func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 	return steps
 }
 
+// needsRepeat reports whether a round has stopped at a job, or may have, because the job's node does not answer. A blocked step
+// starts only if the user names it. Version 0.11 tells no standing, and a node may know a result only from the state of the chain.
 func needsRepeat(s *api.Step) bool {
-	return slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State)
+	if s.Standing == "" {
+		return slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State)
+	}
+	return s.State == api.StepUnknown || s.Stopped && s.State != api.StepBlocked && s.State != api.StepSkipped ||
+		s.Standing == api.StandingPending && endedBadly(*s) && s.State != api.StepBlocked // The state may lag behind the record.
 }
 
 // isNamed reports whether a name refers to a job of a chain. The name of a task may omit its DAG.

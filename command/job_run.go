@@ -263,7 +263,7 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	for _, text := range texts {
 		c.printf("  %s\n", text)
 	}
-	failedBefore, err := c.failedFirings(ctx, firings[0])
+	undone, err := c.undoneFirings(ctx, firings[0], firings[len(firings)-1])
 	if err != nil {
 		return err
 	}
@@ -271,7 +271,7 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	var passedOver []time.Time
 	for i, at := range firings {
 		outcome, ok := c.runOne(ctx, at)
-		if outcome == outcomeHasRun && failedBefore[at.Unix()] {
+		if outcome == outcomeHasRun && undone[at.Unix()] {
 			outcome, passedOver = "has run without success, and is not repeated", append(passedOver, at)
 		}
 		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), texts[i], plain(outcome))

@@ -2,28 +2,33 @@ package command
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// failedFirings returns the Unix times of the firings from first on that have a run, but no successful one.
-func (c *jobRun) failedFirings(ctx context.Context, first time.Time) (map[int64]bool, error) {
+// undoneFirings returns the Unix times of the firings in a period whose work is not done. Of the firings that a repair would
+// leave alone, it knows only the first and the last of each kind.
+func (c *jobRun) undoneFirings(ctx context.Context, first, last time.Time) (map[int64]bool, error) {
 	job, err := c.client.AllNodes().Job(ctx, c.job)
 	if err != nil {
 		return nil, err
 	}
-	failed := make(map[int64]bool)
-	q := api.RunQuery{
-		Job: c.job, Node: c.nodeOfRepeat(ctx, &job), From: first.Add(-clockMargin),
-		Status: []string{api.OutcomeFailure, api.OutcomeLost, api.OutcomeCancelled},
+	plan, err := c.client.RepairPlan(ctx, api.RepairQuery{
+		Jobs: []string{c.job}, Node: c.nodeOfRepeat(ctx, &job), From: first.Format(time.RFC3339), To: last.Format(time.RFC3339), Lost: true,
+	})
+	undone := make(map[int64]bool)
+	for _, w := range plan.Work {
+		if !slices.Contains(w.Steps, c.job) {
+			continue
+		}
+		undone[w.First.Unix()], undone[w.Last.Unix()] = true, true
+		for _, f := range w.Firings {
+			undone[f.Firing.Unix()] = true
+		}
 	}
-	err = c.forEachRecord(ctx, q, func(r *api.RunRecord) { failed[r.Run.Firing.Unix()] = true })
-	if err != nil || len(failed) == 0 {
-		return failed, err
-	}
-	q.Status = []string{api.OutcomeSuccess}
-	return failed, c.forEachRecord(ctx, q, func(r *api.RunRecord) { delete(failed, r.Run.Firing.Unix()) })
+	return undone, err
 }
 
 // adviseRepair returns the error of a backfill that has passed over some failed firings.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,9 @@ failed steps. If any job of a chain is selected, so is the chain.
 Work that has succeeded is never repeated, even if you interrupt the command and
 start it again, or if two people run it at once. Work that may have been done
 needs -lost. For crontab entries and onMissed: run-once, only the newest firing
-is repaired.
+is repaired. For other jobs, -latest runs only the newest firing, and then
+dismisses the earlier ones. It covers a job with onMissed: run-all only if you
+name that job.
 
 The firings of a job run in order, and stop at the first new failure. Up to 16
 jobs are repaired at a time. A plan has at most 1,000 firings for each job.
@@ -58,9 +61,10 @@ Exit codes:
 	to := c.pastBound("to", "The `TIME` or date of the last firing to repair. Now by default.")
 	c.flags.StringVar(&r.query.Node, "node", "", "Repair only the EveryNode and Local jobs of this `NODE`.")
 	c.flags.BoolVar(&r.query.Lost, "lost", false, "Also repeat work that may have been done, such as lost runs. Check that first.")
-	c.flags.BoolVar(&r.query.Paused, "paused", false, "Also run the firings that a pause has skipped.")
+	c.flags.BoolVar(&r.query.Paused, "paused", false, "Also run the firings that a pause has skipped. Without -from, that is each job's last pause.")
+	c.flags.BoolVar(&r.query.Latest, "latest", false, "Run only the newest firing of each job, and dismiss the earlier ones once it has succeeded.")
 	c.flags.BoolVar(&r.dismiss, "dismiss", false, "Record that nobody will repair the failures, instead of running anything.")
-	c.flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss.")
+	c.flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss or -latest.")
 	c.flags.BoolVar(&r.dryRun, "dry-run", false, "Only show the plan.")
 	c.flags.BoolVar(&r.autoApprove, "auto-approve", false, "Do not ask for confirmation.")
 	c.formatFlag()
@@ -70,8 +74,10 @@ Exit codes:
 			return usagef("-to needs -from")
 		case !to.IsZero() && to.Last(time.UTC).Before(from.First(time.UTC)):
 			return usagef("-from is after -to")
-		case r.note != "" && !r.dismiss:
-			return usagef("-note needs -dismiss")
+		case r.dismiss && r.query.Latest:
+			return usagef("-latest cannot be combined with -dismiss")
+		case r.note != "" && !r.dismiss && !r.query.Latest:
+			return usagef("-note needs -dismiss or -latest")
 		case r.note == "" && r.dismiss && !r.dryRun:
 			return usagef("-dismiss needs a -note that says why")
 		}
@@ -99,6 +105,9 @@ func (r *repairing) execute(ctx context.Context) (err error) {
 	}
 	if r.Plan, err = r.client.RepairPlan(ctx, r.query); err != nil {
 		return ifNotFound(err, r.explain(err).withHint("yacron2 members lists the nodes"))
+	}
+	if r.query.Latest && !r.Plan.Latest {
+		return failf("the agent is too old for -latest").withHint("upgrade it, or select the newest firing with -from")
 	}
 	stdout := r.Stdout
 	if r.format == formatJSON { // The plan and the progress are for the person who answers the question.
@@ -147,6 +156,9 @@ func (r *repairing) printPlan() {
 	for _, note := range r.Plan.Notes {
 		r.warnf("%s", note)
 	}
+	if !r.dismiss && !r.query.Latest && r.Plan.RunsJobRepeatedly() {
+		r.hintf("if a job needs only its newest firing, -latest runs that one and dismisses the others")
+	}
 }
 
 // carryOut asks for confirmation, and then repairs or dismisses what the plan lists.
@@ -168,6 +180,9 @@ func (r *repairing) carryOut(ctx context.Context) error {
 			return failf("nothing was changed")
 		}
 		err = act(ctx)
+	}
+	if r.query.Latest && ctx.Err() == nil {
+		err = cmp.Or(r.dismissEarlier(ctx), err)
 	}
 	if hasMore && !r.dismiss && err == nil {
 		err = failf("the plan did not have room for all firings").withHint("the same command repairs the next ones")
@@ -192,16 +207,29 @@ func (r *repairing) needsAttention() (firings int) {
 	return firings
 }
 
-// dismissAll stores the dismissals of the plan, and continues after a refusal.
+// dismissEarlier implements the second half of -latest, for the jobs whose newest firing has been repaired.
+func (r *repairing) dismissEarlier(ctx context.Context) error {
+	isRepaired := func(d api.Dismissal) bool {
+		return slices.ContainsFunc(r.Results, func(f repairResult) bool { return f.Job == d.Job && f.Host == d.Host && f.Result == resultRepaired })
+	}
+	dismissals := slices.DeleteFunc(slices.Clone(r.Plan.Dismissals), func(d api.Dismissal) bool { return !isRepaired(d) })
+	return r.storeDismissals(ctx, dismissals, cmp.Or(r.note, "a later firing was repaired with -latest"), "earlier firings")
+}
+
 func (r *repairing) dismissAll(ctx context.Context) error {
+	return r.storeDismissals(ctx, r.Plan.Dismissals, r.note, "failures")
+}
+
+// storeDismissals stores some dismissals of the plan, and continues after a refusal. what says what they cover.
+func (r *repairing) storeDismissals(ctx context.Context, dismissals []api.Dismissal, note, what string) error {
 	code := exitOK
-	for _, d := range r.Plan.Dismissals {
-		d.Note, r.job = r.note, d.Job
+	for _, d := range dismissals {
+		d.Note, r.job = note, d.Job
 		result := repairResult{Job: d.Job, Host: d.Host, Firing: d.Last, Result: resultDismissed}
 		if err := r.client.Dismiss(ctx, d); err != nil {
 			code, result.Result, result.Reason = r.report(err), resultLeft, r.explain(err).text
 		} else {
-			r.printf("Dismissed the failures of %s.\n", plain(d.Job+prefixed(" on ", d.Host)))
+			r.printf("Dismissed the %s of %s.\n", what, plain(d.Job+prefixed(" on ", d.Host)))
 		}
 		r.Results = append(r.Results, result)
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -140,7 +139,7 @@ type firingRepair struct {
 
 // run sets the result of the firing.
 func (f *firingRepair) run(ctx context.Context) {
-	f.query.Selection, f.query.Node = api.Selection{Jobs: []string{f.Job}}, f.Host
+	f.query.Selection, f.query.Node, f.query.Latest = api.Selection{Jobs: []string{f.Job}}, f.Host, false
 	f.query.From = f.Firing.UTC().Format(time.RFC3339)
 	f.query.To, f.job, f.deadline = f.query.From, f.Job, f.Now().Add(repairPatience)
 	var pause retryPause
@@ -216,7 +215,8 @@ func (f *firingRepair) advance(ctx context.Context) error {
 	return nil
 }
 
-func reasonOf(w *api.RepairWork) string { return strings.TrimPrefix(w.Action, api.RepairLeftAlone) }
+// reasonOf says why some work is not repaired. Version 0.11 has only the action.
+func reasonOf(w *api.RepairWork) string { return cmp.Or(w.Reason, w.Action) }
 
 // failureText describes the newest failure of some work.
 func (f *firingRepair) failureText(ctx context.Context, w *api.RepairWork) string {

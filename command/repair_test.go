@@ -64,6 +64,8 @@ func (w workshop) plannedWork(options string) []string {
 	})
 }
 
+const latestHint = "hint: if a job needs only its newest firing, -latest runs that one and dismisses the others\n"
+
 func TestRepairShowsItsPlanAndAsks(t *testing.T) {
 	t.Parallel()
 	w := newWorkshop(t, nightly("export")+nightly("ledger")+nightly("healthy"))
@@ -75,9 +77,9 @@ export  3        2026-02-10 02:30:00Z  run again
 ledger  1        2026-02-11 02:30:00Z  run again
 `
 	const question = "\nRepair 4 firings? Type yes: "
-	assert.Equal(t, result{exitOK, plan, ""}, w.answer("yes\n", "repair -dry-run"), "a dry run")
+	assert.Equal(t, result{exitOK, plan, latestHint}, w.answer("yes\n", "repair -dry-run"), "a dry run")
 	for _, answer := range []string{"no\n", "y\n", "\n"} {
-		assert.Equal(t, result{exitFailed, plan, question + "error: nothing was changed\n"}, w.answer(answer, "repair"), "the answer %q", answer)
+		assert.Equal(t, result{exitFailed, plan, latestHint + question + "error: nothing was changed\n"}, w.answer(answer, "repair"), "the answer %q", answer)
 	}
 	w.answer("", "repair").expect(t, exitFailed, []string{plan}, []string{question, "pass -auto-approve to repair without asking"})
 	require.Equal(t, february(9, 10, 11, 12), w.words("export.tried"), "runs before the confirmation")
@@ -150,7 +152,7 @@ func TestRepairStopsAJobAtItsFirstNewFailure(t *testing.T) {
 	assert.Equal(t, february(10), w.words("export.done"), "successes of export")
 
 	w.remove("export.2026-02-11")
-	w.run("repair -auto-approve").expect(t, exitOK, []string{"Repaired 2 of 2 firings."}, nil)
+	w.run("repair -auto-approve").expect(t, exitOK, []string{"Repaired 2 of 2 firings."}, []string{latestHint})
 	assert.Equal(t, february(10, 11, 12), w.words("export.done"), "successes of export after the second repair")
 	assert.Equal(t, february(10, 11, 12), w.words("ledger.done"), "successes of ledger")
 }
@@ -249,7 +251,7 @@ func TestRepairKeepsTheValuesOfEachFiring(t *testing.T) {
 	}
 	w.remove("broken")
 	w.remove("seen")
-	w.run("repair -auto-approve").expect(t, exitFailed, []string{"a value of invoice is secret", "Repaired 3 of 3 firings.", "Left undone: 1 firing."}, nil)
+	w.run("repair -auto-approve").expect(t, exitFailed, []string{"a value of invoice is secret", "Repaired 3 of 3 firings.", "Left undone: 1 firing."}, []string{latestHint})
 	assert.Equal(t, []string{"0eu", "1us", "0"}, w.words("seen"), "values of the repairs")
 }
 

@@ -15,7 +15,7 @@ func (c *command) printRepairs(s *overall) {
 	if problems := s.problems(); len(problems) > 0 {
 		lines = append(lines, "Ask next: "+problems[0].whyCommand())
 	}
-	repairable := slices.DeleteFunc(s.problems(), func(n statusItem) bool { return !n.advisesRepair() })
+	repairable := slices.DeleteFunc(s.problems(), func(n statusItem) bool { return !n.advisesRepair })
 	repairsAll := len(repairable) > listedRepairs
 	if repairsAll {
 		lines = append(lines, "Once the causes are fixed: "+c.repairAllCommand())
@@ -24,7 +24,7 @@ func (c *command) printRepairs(s *overall) {
 		limit := len(lines) + listedItems
 		open, _ := list.bySilence()
 		for _, item := range foldJobs(open) {
-			isCovered := repairsAll && item.advisesRepair() || slices.Contains(lines, item.repair)
+			isCovered := repairsAll && item.advisesRepair || slices.Contains(lines, item.repair)
 			if len(lines) < limit && !isCovered {
 				lines = append(lines, item.repair)
 			}
@@ -40,8 +40,6 @@ func (c *command) printRepairs(s *overall) {
 		c.printf("\n%s\n", strings.Join(each(lines, plain), "\n"))
 	}
 }
-
-func (n statusItem) advisesRepair() bool { return strings.HasPrefix(n.Command, "yacron2 repair ") }
 
 // repairAllCommand returns the command that repairs all open problems of the selected jobs.
 func (c *command) repairAllCommand() string {

@@ -28,10 +28,11 @@ type statusItem struct {
 
 	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
 
-	repair      string // Command with the words before it
-	cause       string // Detail without times
-	hosts       int    // how many hosts the item covers after foldJobs; 0 for a single one
-	failsStatus bool   // one of the conditions affects the exit code
+	repair        string // Command with the words before it
+	cause         string // Detail without times
+	hosts         int    // how many hosts the item covers after foldJobs; 0 for a single one
+	advisesRepair bool   // the remedy is a repair
+	failsStatus   bool   // one of the conditions affects the exit code
 
 	group       string       // as in api.Condition
 	parts       []statusItem // one for each condition
@@ -110,6 +111,7 @@ func itemForCondition(j *api.Job, c *api.Condition, now time.Time) statusItem {
 		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
 		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Failures: c.Failures, Since: c.Since, Silenced: c.Silenced,
 		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
+		advisesRepair: c.Remedy.Is(api.RemedyRepair),
 	}
 }
 

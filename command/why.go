@@ -165,6 +165,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.
 	}
 	hint = cmp.Or(hint, logsCommand(why))
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.DelayNode, why.Host, why.Node))})
+	rows = append(rows, standingRows(why.Standings, !at.IsZero())...)
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	rows = append(rows, dismissalRows(why.Dismissals)...)
 	rows = append(rows, changeRows(why.FailsSince)...)
@@ -181,6 +182,28 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + prefixed(" on ", why.OnNode) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
+
+// standingRows says whether the work of one firing is done, or else names the firings that stay undone without being a problem.
+func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
+	if isOneFiring {
+		return each(standings, func(s api.Standing) [2]string {
+			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
+			return [2]string{"Work", standingText(s.Standing) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
+		})
+	}
+	var left api.Undone
+	for _, s := range standings {
+		if api.IsLeft(s.Standing) && !s.Problem {
+			left = api.Undone{First: cmp.Or(left.First, s.First), Last: s.Last, Count: left.Count + s.Count}
+		}
+	}
+	if left.Count == 0 {
+		return nil
+	}
+	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count)}}
+}
+
+func standingText(standing string) string { return strings.ReplaceAll(standing, "-", " ") }
 
 // logsCommand returns the command that prints the output of a failing job, or "" if the job is not failing.
 func logsCommand(why *api.Why) string {

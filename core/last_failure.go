@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // This file implements onlyIfLastSucceeded, which reads past results from two sources. The history contains
 // the runs of all lanes, but may be out of date. State.LastFailure is always current, but covers only the runs
 // of its own state. A job is halted if either source shows a failure and no later success is known.
@@ -60,9 +62,22 @@ func lastTellingRun(ended []Record, j *Job) (last *Record) {
 			}
 		default:
 		}
-		last = r
+		if !r.isForOlderFiring(ended[:i]) {
+			last = r
+		}
 	}
 	return last
+}
+
+// isForOlderFiring implements "the latest result of a job is that of its newest firing, or of a later run without a firing". It
+// reports whether a person has requested the run for a firing that one of the other runs has overtaken.
+func (r *Record) isForOlderFiring(others []Record) bool {
+	return r.Firing != 0 && r.RequestedAt != 0 && slices.ContainsFunc(others, func(other Record) bool {
+		if other.Firing == 0 {
+			return other.Result == Succeeded && other.Started > r.Firing
+		}
+		return other.Firing > r.Firing && other.Started != 0
+	})
 }
 
 // updateLastFailure updates State.LastFailure after w has ended.
@@ -76,6 +91,9 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 	}
 	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Kind == Manual && w.Result == Failed; mayBeCheck {
 		return // Only the run's record shows whether the poll has failed or has answered "not yet".
+	}
+	if run := (Record{Firing: r.Firing, RequestedAt: w.RequestedAt}); run.isForOlderFiring(p.in.Facts[w.Job].Ended) {
+		return
 	}
 	at := w.EndedAt
 	if w.Result == Lost || p.isGone(r, w) {

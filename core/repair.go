@@ -114,16 +114,29 @@ func (p *planner) mayRepair(q Request) bool {
 		return false
 	}
 	return !slices.ContainsFunc(append([]JobID{q.Job}, q.With...), func(job JobID) bool {
-		return p.state.unseenUpTo(job, q.Firing) > q.KnownUpTo || p.mayHaveSucceeded(job, q.Firing)
+		w := p.state.Rounds.At(q.Firing).Of(job)
+		isRequested := w != nil && w.Phase == Waiting && !w.isScheduled()
+		newest, hasRun := p.newestAttempt(job, q.Firing)
+		return p.state.unseenUpTo(job, q.Firing) > q.KnownUpTo || isRequested || hasRun && newest.Result == 0 || p.isDone(q, job)
 	})
 }
 
-// mayHaveSucceeded reports whether the newest known attempt of a job for a firing has succeeded or is in progress.
-func (p *planner) mayHaveSucceeded(job JobID, firing Time) bool {
-	w := p.state.Rounds.At(firing).Of(job)
-	if w != nil && (w.Result == Succeeded || w.Phase == Waiting && !w.isScheduled()) {
-		return true
+// isDone reports whether a repair must leave a job alone, because the job has succeeded for the firing.
+func (p *planner) isDone(q Request, job JobID) bool {
+	if !q.IsRepair {
+		return false
 	}
+	newest, _ := p.newestAttempt(job, q.Firing)
+	if w := p.state.Rounds.At(q.Firing).Of(job); w != nil && w.Result == Succeeded {
+		newest = Record{RequestedAt: w.RequestedAt, Result: Succeeded}
+	}
+	// Only a run that a person has requested can be a trial, and the caller must have known that request.
+	isTrial := slices.Contains(q.Trials, job) && newest.RequestedAt != 0 && newest.RequestedAt <= q.KnownUpTo
+	return newest.Result == Succeeded && !isTrial || slices.Contains(q.Done, job)
+}
+
+// newestAttempt returns the newest attempt of a job for a firing that the outbox or the history shows.
+func (p *planner) newestAttempt(job JobID, firing Time) (newest Record, found bool) {
 	var attempts []Record
 	for _, o := range p.state.Outbox {
 		if o.Job == job && o.Firing == firing {
@@ -136,12 +149,12 @@ func (p *planner) mayHaveSucceeded(job JobID, firing Time) bool {
 		}
 	}
 	if len(attempts) == 0 {
-		return false
+		return Record{}, false
 	}
-	newest := slices.MaxFunc(attempts, func(a, b Record) int {
+	newest = slices.MaxFunc(attempts, func(a, b Record) int {
 		return cmp.Or(a.attemptID().Compare(b.attemptID()), cmp.Compare(doneRank(a.Result), doneRank(b.Result)))
 	})
-	return newest.Result == Succeeded || newest.Result == 0
+	return newest, true
 }
 
 // doneRank orders the results that different sources give for one attempt. A success outweighs any other result, and any

@@ -56,6 +56,11 @@ type Request struct {
 	// of all requests for that firing whose Work.RequestedAt is at most KnownUpTo.
 	IsRepair  bool `json:",omitempty"`
 	KnownUpTo Time `json:",omitempty"`
+	// Done lists the later steps that a repair must leave alone, because the caller has found their successes. The core
+	// also leaves alone the steps whose successes it knows. Trials lists the jobs whose newest success had other values, and
+	// so does not count.
+	Done   []JobID `json:",omitempty"`
+	Trials []JobID `json:",omitempty"`
 	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that
 	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
 	// itself, and so never waits for a slot.

@@ -22,7 +22,7 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	if q.Action == Backfill {
 		p.state.Repeats.add(q.Firing, requestedAt)
 	}
-	kinds := p.chain.requestedJobs(q)
+	kinds := p.requestedJobs(q)
 	r := p.requestedRound(q)
 	joined := p.state.Membership.Joined.byJob()
 	for _, j := range p.chain.Jobs {
@@ -43,7 +43,7 @@ func (p *planner) workToRepeat(q Request) (work []*Work) {
 	if r == nil {
 		return nil
 	}
-	kinds := p.chain.requestedJobs(q)
+	kinds := p.requestedJobs(q)
 	for i := range r.Work {
 		if _, requested := kinds[r.Work[i].Job]; requested {
 			work = append(work, &r.Work[i])
@@ -53,7 +53,7 @@ func (p *planner) workToRepeat(q Request) (work []*Work) {
 }
 
 // requestedJobs returns the jobs for which a request adds work, with the kind of that work.
-func (c *Chain) requestedJobs(q Request) map[JobID]WorkKind {
+func (p *planner) requestedJobs(q Request) map[JobID]WorkKind {
 	usual := Requested
 	if q.Action == Backfill && !q.Again {
 		usual = Backfilled
@@ -63,11 +63,13 @@ func (c *Chain) requestedJobs(q Request) map[JobID]WorkKind {
 		_, ok := kinds[job]
 		return ok
 	}
-	for _, j := range c.Jobs {
+	for _, j := range p.chain.Jobs {
 		switch {
 		case j.Disabled:
 		case q.Action != StartJob && slices.ContainsFunc(j.After, isRequested):
-			kinds[j.ID] = usual
+			if !p.isDone(q, j.ID) {
+				kinds[j.ID] = usual
+			}
 		case q.Again && !j.Approval && slices.Contains(q.With, j.ID):
 			kinds[j.ID] = Repeated
 		}
@@ -122,9 +124,13 @@ func (p *planner) restoredRound(q Request) Round {
 	r := Round{Firing: q.Firing}
 	for _, j := range p.chain.Jobs {
 		w := Work{Job: j.ID, Attempt: 1, Kind: Requested, Request: q.ID}
+		result := q.Ended[j.ID]
+		if slices.Contains(q.Done, j.ID) {
+			result = Succeeded
+		}
 		switch {
-		case q.Ended[j.ID] != 0:
-			w.Phase, w.Result = Settled, q.Ended[j.ID]
+		case result != 0:
+			w.Phase, w.Result = Settled, result
 			requestedAt, isRecorded := q.EndedRequestedAt[j.ID]
 			w.RequestedAt = requestedAt
 			if j.IsSource && !isRecorded && w.Result.provesNoStart() {

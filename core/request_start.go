@@ -34,9 +34,9 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	w := r.Of(j.ID)
 	if !leftToOwner {
 		// Grant the work in the same write, so that the Forbid policy sees the job as running. A manual run is
-		// retried only in a chain with several jobs, where steps may depend on it.
+		// retried only if it is a repair, or in a chain with several jobs, where steps may depend on it.
 		w.Kind = Manual
-		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1
+		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1 && !q.IsRepair
 		p.grant(r, w, j)
 	}
 	return w, Accepted

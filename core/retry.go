@@ -35,6 +35,9 @@ func (r Retry) delay(job JobID, firing Time, attempt int) Time {
 	return Time(min(d, float64(r.MaximumDelay)) * (1 - r.Jitter*float64(h.Sum32())/(1<<32)))
 }
 
+// maxRepairRetries limits the retries of a repaired job without steps, because a person is waiting for the result.
+const maxRepairRetries = 10
+
 // isRetried reports whether w is retried if it ends with the given result. A lost run may in fact have
 // completed, so it is retried only if the job allows that, or if its round contains other jobs, which would
 // otherwise be blocked. For a removed job, j is nil.
@@ -44,7 +47,8 @@ func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 	}
 	repeatsLostRun := len(r.Work) > 1 || j.Retry.Interrupted && !w.isStartedByPerson()
 	failed := result == Failed || result == Lost && repeatsLostRun
-	return failed && j.Retry.allowsAnotherAfter(w.Attempt)
+	isRepair := len(r.Work) == 1 && r.Firing != 0 && !w.isScheduled() && !j.Retry.Polls
+	return failed && j.Retry.allowsAnotherAfter(w.Attempt) && (!isRepair || w.Attempt <= maxRepairRetries)
 }
 
 // nextAttempt returns the retry that takes the place of work that has ended. The retry is not tied to a node:

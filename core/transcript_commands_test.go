@@ -184,6 +184,8 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 		case "retryAfter":
 			delay := w.parseDuration(value)
 			j.Retry = Retry{Maximum: 3, InitialDelay: delay, MaximumDelay: delay, Multiplier: 1, Interrupted: j.Retry.Interrupted}
+		case "endless":
+			j.Retry.Maximum = -1
 		case "elsewhere":
 			j.Retry.Elsewhere = true
 		case "interrupted":
@@ -207,7 +209,7 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [and JOB] [knows TIME] [again [with]] [JOB=RESULT[@[ASKED]]]...].
+// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [and JOB] [knows TIME] [done JOB] [trial JOB] [again [with]] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: JobID(args[1]), At: w.now, Again: slices.Contains(args, "again")}
@@ -216,6 +218,12 @@ func (w *world) parseRequest(args []string) Request {
 	}
 	if i := slices.Index(args, "knows"); i >= 0 {
 		q.KnownUpTo = w.parseTime(args[i+1])
+	}
+	if i := slices.Index(args, "done"); i >= 0 {
+		q.Done = []JobID{JobID(args[i+1])}
+	}
+	if i := slices.Index(args, "trial"); i >= 0 {
+		q.Trials = []JobID{JobID(args[i+1])}
 	}
 	if slices.Contains(args, "with") {
 		q.With = []JobID{q.Job}

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // parametersKey is the context key of WithParameters.
@@ -53,7 +54,11 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 	maps.Copy(values, parametersIn(ctx))
 	var unknown []string
 	if q.Again {
-		earlier := s.plan.valuesToRepeat(e, timeOf(q.Firing))
+		at := timeOf(q.Firing)
+		earlier := s.plan.valuesToRepeat(e, at)
+		if !q.IsRepair { // The command has shown these values to the user.
+			earlier = s.plan.valuesOfStart(e, at, s.plan.lastStart(e, at))
+		}
 		for _, p := range e.job.Parameters {
 			_, isGiven := values[p.Name]
 			value, wasSet := earlier.Set[p.Name]
@@ -72,9 +77,23 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 	return parameterValues(e.job, values, q.Firing != 0)
 }
 
-// valuesToRepeat returns the values with which a job was last started in a round.
+// valuesToRepeat returns the values with which a job was last started in a round, apart from trials.
 func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
-	last := p.lastStart(e, at)
+	starts := p.starts(e, at)
+	wasDue := false
+	if len(starts) > 0 && e.chain != nil {
+		records := p.recordsOf(e.chain)
+		wasDue = records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused })
+	}
+	var last *history.Run
+	if own := ledger.OwnRuns(e.job, starts, wasDue); len(own) > 0 {
+		last = own[len(own)-1]
+	}
+	return p.valuesOfStart(e, at, last)
+}
+
+// valuesOfStart returns the values of a job's start in a round. last is nil if the job has no such record.
+func (p *jobTable) valuesOfStart(e *trackedJob, at time.Time, last *history.Run) *history.RunValues {
 	newest := p.history.Attempt(e.name, at, p.nodeFilter(e.job))
 	isInferredRepeat := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero()
 	startIsUnrecorded := isInferredRepeat && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))

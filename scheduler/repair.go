@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 var (
@@ -21,13 +22,16 @@ const (
 	// repairPlanLife is how long a RepairCondition is valid. It is well below core.RepeatsKept.
 	repairPlanLife = 10 * time.Minute
 	// RecordsSettle is how long a node that has caught up with the cluster may still lack the record of a start.
-	RecordsSettle = time.Minute
+	RecordsSettle = ledger.RecordsSettle
 )
 
 // RepairCondition says what the planner of a repair knew about a firing. Its JSON form is sent to other nodes.
 type RepairCondition struct {
 	PlannedAt time.Time `json:"planned_at"`
 	KnownUpTo time.Time `json:"known_up_to,omitzero"` // see core.Request
+	// Done and Trials are as in core.Request, with the names of the jobs.
+	Done   []string `json:"done,omitempty"`
+	Trials []string `json:"trials,omitempty"`
 }
 
 // Repair is like StartFiring with again, but returns ErrRepairOutdated if it could repeat work that has succeeded.
@@ -35,9 +39,10 @@ func (d *Dispatcher) Repair(ctx context.Context, name string, at time.Time, c Re
 	if d.now().Sub(c.PlannedAt) > repairPlanLife {
 		return "", ErrRepairOutdated
 	}
+	names := d.plan.names()
 	return d.manual.start(ctx, name, core.Request{
-		Action: core.Backfill, Firing: millis(at), Again: true, With: d.plan.names().IDs(with),
-		IsRepair: true, KnownUpTo: millis(c.KnownUpTo),
+		Action: core.Backfill, Firing: millis(at), Again: true, With: names.IDs(with),
+		IsRepair: true, KnownUpTo: millis(c.KnownUpTo), Done: names.IDs(c.Done), Trials: names.IDs(c.Trials),
 	}, 0)
 }
 

@@ -76,19 +76,24 @@ func (p *jobTable) runWithID(e *trackedJob, nodeFilter, id string) (found *histo
 	return found
 }
 
-// lastStart returns the newest record of a job in a round that has the values of a start, or nil. That includes a manual
+// starts returns the records of a job in a round that have the values of a start. That includes a manual
 // start that was cancelled while it waited.
-func (p *jobTable) lastStart(e *trackedJob, at time.Time) (last *history.Run) {
+func (p *jobTable) starts(e *trackedJob, at time.Time) (runs []*history.Run) {
 	p.visitRuns(e, p.nodeFilter(e.lastJob), func(r *history.Run) {
 		isRequest := r.Trigger == string(TriggerManual) && r.Attempt == 1 && !r.Inferred
-		if !r.Firing.Equal(at) || r.StartedAt.IsZero() && !isRequest {
-			return
-		}
-		if last == nil || history.CompareAttempts(r, last) > 0 {
-			last = new(*r)
+		if r.Firing.Equal(at) && (!r.StartedAt.IsZero() || isRequest) {
+			runs = append(runs, new(*r))
 		}
 	})
-	return last
+	return runs
+}
+
+// lastStart returns the newest of the starts, or nil.
+func (p *jobTable) lastStart(e *trackedJob, at time.Time) *history.Run {
+	if runs := p.starts(e, at); len(runs) > 0 {
+		return slices.MaxFunc(runs, history.CompareAttempts)
+	}
+	return nil
 }
 
 // keptRecords returns the kept runs of a chain's jobs in a round.

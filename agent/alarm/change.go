@@ -39,7 +39,7 @@ func (w *problemWatcher) addMessage(c problemChange, now time.Time) (r history.A
 	}
 	next := message{
 		Problem: r.Problem, Resolved: r.Resolved,
-		Reminder: c.problem != nil && c.record.Open(), Ending: c.ending, List: now.Unix(),
+		Reminder: c.problem != nil && c.record.Open(), Ending: c.ending, Reason: c.leftUndone, List: now.Unix(),
 	}
 	w.storeUnsent(r, append(unsentMessages(c.record), next))
 	return r, true

@@ -24,6 +24,8 @@ type Notification struct {
 	Route    string // Route names the route whose receivers get the notification. It is "" for onProblem.report.
 	Reminder bool
 	Ending   health.Ending
+	// LeftUndone is set for a recovery if firings are still undone; see health.List.LeftUndone.
+	LeftUndone string
 	// StillSilenced is set for a recovery if a silence would cover the problem again.
 	StillSilenced bool
 	// List is equal for the notifications that were first sent together. Repeating them as one list preserves its
@@ -132,7 +134,7 @@ func (w *problemWatcher) startTransfers(position int, now time.Time) (notificati
 				notifications = append(notifications, Notification{
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
 					Route:   w.destination(r),
-					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
+					Problem: about, Reminder: m.Reminder, Ending: m.Ending, LeftUndone: m.Reason, List: m.List, Tracker: t, Done: t.done,
 					StillSilenced: m.Resolved && !m.Ending.JobIsGone() && w.isSilenced(r),
 				})
 			case t.state == finished && position == 0:

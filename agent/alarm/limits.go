@@ -43,7 +43,7 @@ func (w *hookWatcher) evaluateLimits(j *watchedJob, node string, now, clockSet t
 		j.added = false
 		j.loaded = now
 	}
-	limits := &health.Limits{Records: make(map[string]history.Alarm)}
+	limits := &health.Limits{Job: j.job, Records: make(map[string]history.Alarm)}
 	// The runs in progress are read first, so that a run that ends now is in one of the lists.
 	if node == "" {
 		limits.Running = store.Running(name)

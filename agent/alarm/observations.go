@@ -12,10 +12,11 @@ import (
 
 // observation is a problem as this node sees it. The problem must last for some time before it causes a notification.
 type observation struct {
-	problem *health.Problem // problem is nil if the problem is resolved.
-	since   time.Time       // since is when this node first saw the problem, or its resolution.
-	ending  health.Ending   // ending says why the problem is resolved.
-	routes  []string        // These routes still have an open record of the resolved problem.
+	problem    *health.Problem // problem is nil if the problem is resolved.
+	since      time.Time       // since is when this node first saw the problem, or its resolution.
+	ending     health.Ending   // ending says why the problem is resolved.
+	leftUndone string          // See health.List.LeftUndone.
+	routes     []string        // These routes still have an open record of the resolved problem.
 	// postponed is set if only ProblemSettings.Group delays the first message about the problem. The message is then
 	// sent even if the problem is resolved in the meantime.
 	postponed bool
@@ -26,8 +27,9 @@ type observation struct {
 func (w *problemWatcher) updateObservations(list health.List, now time.Time) {
 	observations := make(map[string]observation, len(list.Problems))
 	for i := range list.Problems {
-		p := &list.Problems[i]
-		observations[p.Key] = observation{problem: p, since: w.firstSeen(p.Key, now)}
+		if p := &list.Problems[i]; !w.wasSentBeforeItsEnd(p) {
+			observations[p.Key] = observation{problem: p, since: w.firstSeen(p.Key, now)}
+		}
 	}
 	for key, old := range w.observations {
 		// A postponed observation is kept for one more list, and postpone renews the mark.
@@ -41,6 +43,16 @@ func (w *problemWatcher) updateObservations(list health.List, now time.Time) {
 	w.suspended = w.suspendedProblems(list, observations)
 	w.inherited.Waited = nil
 	w.observations = observations
+}
+
+// wasSentBeforeItsEnd reports whether a problem that has already ended has had its message. Such a problem is listed only so
+// that it is sent once. mu is held.
+func (w *problemWatcher) wasSentBeforeItsEnd(p *health.Problem) bool {
+	if p.RecordedAt.IsZero() {
+		return false
+	}
+	record := w.currentRecord(p)
+	return record.Open() || record.Problem != "" && record.ResolvedAt.After(p.RecordedAt)
 }
 
 // firstSeen returns since when this node has observed a current problem. mu is held.
@@ -67,7 +79,8 @@ func (w *problemWatcher) addResolvedProblems(observations map[string]observation
 		}
 		resolved := observations[id.key]
 		resolved.routes = append(resolved.routes, id.route)
-		resolved.ending = list.EndingOf(new(recordedProblem(r)))
+		problem := recordedProblem(r)
+		resolved.ending, resolved.leftUndone = list.EndingOf(&problem), list.LeftUndone(&problem)
 		resolved.since = now
 		if old, ok := w.observations[id.key]; ok && old.problem == nil {
 			resolved.since = old.since

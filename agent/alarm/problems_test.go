@@ -188,7 +188,7 @@ func TestProblemThatEndsBetweenTwoListsIsSent(t *testing.T) {
 	w.fail("x")
 	w.expect(time.Minute, "a +x")
 	w.fail("brief")
-	w.expect(health.LossKept)
+	w.expect(health.PastKept)
 	w.list.Problems = w.list.Problems[:1]
 	w.expect(20*time.Minute, "a +brief", "a -brief")
 }

@@ -39,10 +39,11 @@ func (w *problemWatcher) inputsOf(list health.List, position int) inputs {
 	type relevant struct {
 		key, group                      string
 		quiet, silenced, reportedByHook bool
+		recordedAt                      int64
 	}
 	for i := range list.Problems {
 		p := &list.Problems[i]
-		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Group, p.Quiet(), p.Silenced, p.ReportedByHook})
+		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Group, p.Quiet(), p.Silenced, p.ReportedByHook, p.RecordedAt.UnixMilli()})
 	}
 	return in
 }

@@ -16,7 +16,7 @@ func (v Verdict) blockingCondition() *condition {
 		c := &v.conditions[i]
 		isOnlyLate := !c.overdue && c.Code != api.CodeStranded && (c.Kind == api.ConditionOverdue || c.Kind == api.ConditionLongRunning)
 		isLocalView := c.Code == api.CodeOutvoted || c.Code == api.CodeCutOff
-		sparesRounds := c.hidden || c.retryAhead || c.manual && !c.overdue
+		sparesRounds := c.hidden || c.Code == api.CodeUndone || c.retryAhead || c.manual && !c.overdue
 		if !isOnlyLate && !isLocalView && !sparesRounds {
 			return c
 		}
@@ -40,8 +40,9 @@ func (d *Definition) Prerequisites() []string {
 func BlockedCondition(step, host, cause string) api.Condition {
 	c := api.Condition{
 		Kind: api.ConditionBlocked, BlockedBy: cause, Detail: "an earlier job of its chain has not succeeded",
-		Advice: "To see the round", Command: commandLine("chain show", step),
+		Advice: "To see the round",
 	}
+	advise(&c, api.Remedy{Action: api.RemedyShowChain, Job: step})
 	if cause != "" {
 		c.Detail = "the earlier job " + cause + " has not succeeded"
 	}

@@ -73,7 +73,7 @@ func (v Verdict) checkOf(c *condition) Check {
 func (v Verdict) repeatsResult(c *condition) bool {
 	predicts := c.Code == api.CodeNoNode || c.Code == api.CodeHostDown || c.Code == api.CodeNotReady
 	return c.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.conditions, func(other condition) bool {
-		isSent := !other.hidden && !other.isQuiet()
+		isSent := !other.hidden && !other.isQuiet() && other.Code != api.CodeUndone
 		return other.isResult() && isSent && other.Node == c.Node
 	})
 }
@@ -85,7 +85,7 @@ func (s subject) unknown(kind, node string, rest ...string) Check {
 
 // inhibitedBy returns the checks that a condition inhibits, in the state Unknown.
 func (s subject) inhibitedBy(c *condition) (checks []Check) {
-	if c.hidden || c.Code == api.CodeNoSuccess || c.Code == api.CodeLongRun {
+	if c.hidden || c.Code == api.CodeUndone || c.Code == api.CodeNoSuccess || c.Code == api.CodeLongRun {
 		return nil
 	}
 	if c.Kind == api.ConditionFailing && c.Code != api.CodeInterrupted {

@@ -56,7 +56,9 @@ func (s subject) heldByClock() (found []condition) {
 		}
 		detail := "no firing starts until " + instantText(api.At(until)) + ", because the job's state is newer than the clock:" +
 			" the clock is behind, or it was ahead and has been set back"
-		found = append(found, stopped(CodeClock, node, failureText(node, detail), "Check the clock and NTP. To run the job now", s.startOn(node)))
+		f := stopped(CodeClock, node, failureText(node, detail), "Check the clock and NTP. To run the job now", "")
+		f.advise(s.start(node))
+		found = append(found, f)
 	}
 	add("", s.Shared.HeldUntil)
 	for _, p := range s.Places {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
@@ -13,9 +12,65 @@ import (
 const (
 	afterFix     = "Once the cause is fixed"
 	afterRetries = "If all attempts fail, fix the cause and repeat the job"
+	checkFirst   = "Check first whether the work was done. "
 	members      = "yacron2 members"
 	reload       = "yacron2 reload"
 )
+
+// reloading is the remedy whose command is reload.
+var reloading = api.Remedy{Action: api.RemedyReload}
+
+// advise sets the command of a condition.
+func (f *condition) advise(r api.Remedy) { advise(&f.Condition, r) }
+
+func advise(c *api.Condition, r api.Remedy) { c.Remedy, c.Command, c.Rerun = &r, lineOf(&r), nil }
+
+// lineOf returns the command line of a remedy.
+func lineOf(r *api.Remedy) string {
+	var options []string
+	add := func(option string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				options = append(options, option, value)
+			}
+		}
+	}
+	addTime := func(option string, at api.Instant) {
+		if !at.IsZero() {
+			add(option, rfc3339(at.Time))
+		}
+	}
+	addIf := func(isSet bool, words ...string) {
+		if isSet {
+			options = append(options, words...)
+		}
+	}
+
+	command := r.Action
+	switch r.Action {
+	case api.RemedyReload:
+		return reload
+	case api.RemedyRetry, api.RemedyApprove:
+		addIf(r.Again, "-again")
+		add("-set", r.Set...)
+		add("-from", r.Steps...)
+		addTime("-at", r.At)
+	default:
+		addTime("-at", r.At)
+		addIf(r.Again, "-again")
+		add("-set", r.Set...)
+	}
+	addTime("-from", r.From)
+	addTime("-to", r.To)
+	add("-node", r.Node)
+	add("-run", r.RunID)
+	addIf(r.Lost, "-lost")
+	if r.Action == api.RemedyDismiss {
+		command = api.RemedyRepair
+		options = append(options, "-dismiss", "-note", "not needed")
+	}
+	return commandLine(command, r.Job, options...)
+}
 
 // commandLine returns a command with one argument, which may look like an option.
 func commandLine(command, argument string, options ...string) string {
@@ -24,31 +79,6 @@ func commandLine(command, argument string, options ...string) string {
 		words = slices.Concat(options, []string{"--", argument})
 	}
 	return "yacron2 " + command + " " + shell.Join(words...)
-}
-
-// inRound returns a command that acts on the job in a round. If round is zero, the command acts on
-// the newest round.
-func (s subject) inRound(command string, round api.Instant, options ...string) string {
-	if !round.IsZero() {
-		options = append(options, "-at", round.UTC().Format(time.RFC3339))
-	}
-	return commandLine(command, s.Name, options...)
-}
-
-// history returns the command that lists the runs of the job.
-func (s subject) history() string {
-	if s.Host != "" {
-		return commandLine("job history", s.Name, "-node", s.Host)
-	}
-	return commandLine("job history", s.Name)
-}
-
-// runOnce returns the command that runs only this job, on a node that it allows.
-func (s subject) runOnce(options ...string) string {
-	if host := s.startHost(); host != "" {
-		options = append(options, "-node", host)
-	}
-	return commandLine("run", s.Name, options...)
 }
 
 // startHost returns a host for a manual start, or "" if every node accepts one.
@@ -65,12 +95,12 @@ func (s subject) startHost() string {
 	return ""
 }
 
-// cancelOn returns the command that cancels the runs of the job on a node, or on all nodes if node is "".
-func (s subject) cancelOn(node string) string {
+// cancelOn returns the remedy that cancels the runs of the job on a node, or on all nodes if node is "".
+func (s subject) cancelOn(node string) api.Remedy {
 	if host := s.cancelHost(node); host != "" && !s.forwardsTo(host) {
 		node = host
 	}
-	return commandLine("cancel", s.Name, "-node", cmp.Or(node, "all"))
+	return api.Remedy{Action: api.RemedyCancel, Job: s.Name, Node: cmp.Or(node, "all")}
 }
 
 func (s subject) cancelHost(node string) string {
@@ -80,21 +110,18 @@ func (s subject) cancelHost(node string) string {
 	return node
 }
 
-// startOn returns the command that runs the job now, with the steps after it. node is as in runOn.
-func (s subject) startOn(node string) string {
+// start returns the remedy that runs the job now, with the steps after it. node is as in runOn.
+func (s subject) start(node string) api.Remedy {
 	if s.Chained {
-		return commandLine("chain run", s.Name)
+		return api.Remedy{Action: api.RemedyRunChain, Job: s.Name}
 	}
 	return s.runOn(node)
 }
 
-// runOn is like runOnce, but starts the job on the node that has a condition, because a run on a
-// different host would not end that condition. node may be "".
-func (s subject) runOn(node string, options ...string) string {
-	if s.hostOf(node) != "" {
-		return commandLine("run", s.Name, append(options, "-node", node)...)
-	}
-	return s.runOnce(options...)
+// runOn returns the remedy that runs only this job, on a node that it allows. If each host has its own firings, that is the
+// node that has a condition, because a run on a different host would not end that condition. node may be "".
+func (s subject) runOn(node string, set ...string) api.Remedy {
+	return api.Remedy{Action: api.RemedyRun, Job: s.Name, Node: cmp.Or(s.hostOf(node), s.startHost()), Set: set}
 }
 
 // hostOf returns the node of a condition if each host of a cluster has its own firings, and "" otherwise.
@@ -109,13 +136,8 @@ func (s subject) forwardsTo(host string) bool {
 	return s.Alone || s.ForwardsTo == nil || s.ForwardsTo(host)
 }
 
-// suggests reports whether a condition suggests one of the subcommands.
-func suggests(c *api.Condition, subcommands ...string) bool {
-	return slices.ContainsFunc(subcommands, func(name string) bool { return strings.HasPrefix(c.Command, "yacron2 "+name+" ") })
-}
-
 func startsJob(c *api.Condition) bool {
-	return suggests(c, "run", "repair", "chain run", "chain retry")
+	return c.Remedy.Is(api.RemedyRun, api.RemedyRepair, api.RemedyRunChain, api.RemedyRetry)
 }
 
 // targetOf returns the host on which the command of a condition acts, or "" if the host does not
@@ -124,32 +146,34 @@ func (s subject) targetOf(c *api.Condition) (host string, forwarded bool) {
 	switch {
 	case s.Alone, c.Code == api.CodeHostDown, c.Code == api.CodeInterrupted, c.Code == api.CodeStranded:
 		return "", false
-	case s.Membership.Confined && !s.PerHost && suggests(c, "repair"): // This node lacks the records for a plan.
+	case s.Membership.Confined && !s.PerHost && c.Remedy.Is(api.RemedyRepair, api.RemedyDismiss): // This node lacks the records for a plan.
 		return s.Membership.someVoter(), false
 	case s.Host != "":
 		host = s.Host
-	case suggests(c, "cancel"):
+	case c.Remedy.Is(api.RemedyCancel):
 		host = s.cancelHost(c.Node)
-	case s.onSeveralHosts() || c.Command == reload:
+	case s.onSeveralHosts() || c.Remedy.Is(api.RemedyReload):
 		host = c.Node
 	case startsJob(c):
 		host = s.startHost()
-		startsOnOwner := !s.Lease && !s.PerHost || !suggests(c, "run", "repair")
+		startsOnOwner := !s.Lease && !s.PerHost || !c.Remedy.Is(api.RemedyRun, api.RemedyRepair)
 		if host == "" && startsOnOwner && len(s.Runners) > 0 {
 			host = s.Runners[0]
 		}
 		return host, s.forwardsTo(host)
 	}
-	return host, suggests(c, "job", "run", "repair", "cancel", "resume") && s.forwardsTo(host)
+	isForwarded := c.Remedy.Is(api.RemedyHistory, api.RemedyLogs, api.RemedyRun, api.RemedyRepair, api.RemedyDismiss, api.RemedyCancel, api.RemedyResume)
+	return host, isForwarded && s.forwardsTo(host)
 }
 
 // onHost completes the advice of a condition. It adds what must happen before the command can work.
 // It also adds the host on which to type the command, if this node cannot forward it.
-func (s subject) onHost(c api.Condition) api.Condition {
+func (s subject) onHost(f condition) api.Condition {
+	c := f.Condition
 	host, forwarded := s.targetOf(&c)
 	var awaited string
 	switch {
-	case !startsJob(&c), strings.HasSuffix(c.Advice, afterRetries):
+	case !startsJob(&c), f.awaitsRetry:
 	case slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Down }):
 		awaited = host + " is back"
 	case s.Unmatched:
@@ -157,7 +181,7 @@ func (s subject) onHost(c api.Condition) api.Condition {
 	case s.NoQuorum && !s.PerHost:
 		awaited = "the cluster has a quorum"
 	}
-	if awaited != "" && strings.HasSuffix(c.Advice, afterFix) {
+	if awaited != "" && f.needsFix {
 		awaited += " and the cause is fixed"
 	}
 	if awaited != "" {

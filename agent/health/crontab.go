@@ -36,10 +36,10 @@ func (e *evaluator) overlapsEarlierRun(run *history.Run) bool {
 // failureAdvice returns the advice for a failed run. Cron ignores exit codes, so many healthy crontab entries exit with 1
 // and print nothing, for example after a test or a grep. The advice for such a run says how to accept the exit code.
 // flock -n also exits with 1, but accepting that code would hide the crashes of the program behind the lock.
-func (s subject) failureAdvice(run *api.Run) string {
+func (s subject) failureAdvice(run *Failure) string {
 	const ifNormal = "If exit code 1 is normal for this entry, "
 	const ifLocked = "An earlier run was still in progress. If that run held a lock, "
-	mayBeLocked := slices.Contains(s.Overlapping, run.ID)
+	mayBeLocked := run.Overlaps
 	silentExit := run.Outcome == api.OutcomeFailure && run.ExitCode != nil && *run.ExitCode == 1 && run.OutputLines == 0
 	switch {
 	case mayBeLocked && s.Definition.InMachineCrontab:

@@ -22,7 +22,6 @@ type Definition struct {
 	Polls            bool
 	RunsAfterFailure bool // The job is a step with the triggerRule all_done.
 	InMachineCrontab bool
-	NewestOnly       bool // See jobspec.Job.OnlyNewestFiringMatters.
 
 	ConcurrencyPolicy jobspec.ConcurrencyPolicy
 	ExecutionTimeout  time.Duration
@@ -42,18 +41,12 @@ func DefinitionOf(job *jobspec.Job) Definition {
 	return Definition{
 		Schedule: job.Schedule, Location: job.Location, After: job.After,
 		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor, Polls: job.Poll != nil,
-		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil, NewestOnly: job.OnlyNewestFiringMatters(),
+		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
 		Reported:     job.Reported,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && job.UsesSharedLimits(),
 		WaitsForSilentRun: job.WaitsForSilentRun(),
 	}
-}
-
-// firesAt reports whether the job has a firing at the given time. It returns false if the schedule
-// is not known.
-func (d *Definition) firesAt(at time.Time) bool {
-	return d.Schedule != nil && !at.IsZero() && d.Schedule.Next(at.Add(-time.Second), d.Location).Equal(at)
 }
 
 // timeLimit returns the longest time that the user expects one attempt to take, or 0.

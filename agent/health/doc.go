@@ -5,10 +5,8 @@
 // Package inspect collects the timelines. The test transcripts in testdata specify the rules by example. The
 // following files contain the rules:
 //
-//	results.go, misses.go        decide which failed runs and missed firings are still a problem
-//	stopped_round.go             decides whether a round of a chain that stopped at a job has been completed since
-//	streak.go                    finds since when a job has been failing
-//	rerun.go                     chooses the command that runs a failed or missed firing again
+//	results.go, misses.go        describe the failed runs and missed firings that the ledger lists as problems
+//	rerun.go                     turns the ledger's remedy into a command
 //	service.go                   decides when a job that keeps a process running has recovered
 //	deadline.go, grace.go        decide whether the job has succeeded in time
 //	suspensions.go               finds the pauses and drains, which do not count against that deadline

@@ -29,10 +29,11 @@ func (e Ending) JobIsGone() bool { return e == EndDisabled || e == EndRemoved ||
 type jobStatus struct {
 	name, nameInKeys, host             string
 	alone, switchedOff, paused, hasRun bool
-	byHost                             bool     // Each host has its own problems.
-	places                             []string // places is set only if byHost is set.
-	unsuccessful                       []string // The latest run did not succeed in these scopes.
-	dismissed                          []string // The latest result in these scopes was dismissed.
+	byHost                             bool              // Each host has its own problems.
+	places                             []string          // places is set only if byHost is set.
+	unsuccessful                       []string          // The latest run did not succeed in these scopes.
+	dismissed                          []string          // The latest result in these scopes was dismissed.
+	leftUndone                         map[string]string // by scope; see List.LeftUndone
 }
 
 func (s subject) status() jobStatus {
@@ -43,12 +44,14 @@ func (s subject) status() jobStatus {
 	if st.byHost {
 		st.places = s.PlaceNames()
 	}
-	for _, run := range s.Latest {
-		if run.Outcome != api.OutcomeSuccess {
-			st.unsuccessful = append(st.unsuccessful, s.scope(run.Node))
-		}
-	}
+	st.unsuccessful = lists.Map(s.Results.Failures, func(f Failure) string { return s.scope(f.Node) })
 	st.dismissed = lists.Map(s.Dismissed, s.scope)
+	for _, left := range s.LeftUndone {
+		if st.leftUndone == nil {
+			st.leftUndone = make(map[string]string)
+		}
+		st.leftUndone[s.scope(left.Node)] = s.leftUndone(left)
+	}
 	return st
 }
 
@@ -60,6 +63,24 @@ func (l *List) EndingOf(p *Problem) Ending {
 	if p.Job == "" {
 		return ""
 	}
+	if job := l.jobOf(p); job != nil {
+		return job.ending(p)
+	}
+	return EndRemoved
+}
+
+// LeftUndone says which firings of a problem that has ended are still undone, and how to repair them. It returns "" if
+// there are none.
+func (l *List) LeftUndone(p *Problem) string {
+	job := l.jobOf(p)
+	if job == nil || p.Kind != api.ConditionFailing && p.Kind != api.ConditionMissed || p.Code == api.CodeUndone {
+		return ""
+	}
+	return job.leftUndone[job.scopeOf(p)]
+}
+
+// jobOf returns the job of a problem, or nil if that job is gone.
+func (l *List) jobOf(p *Problem) *jobStatus {
 	namesakes := l.jobs[p.Job]
 	if parts := strings.Split(p.Key, keySeparator); len(parts) > 1 {
 		// The job may have been renamed, and a different crontab entry may have taken its name.
@@ -71,17 +92,20 @@ func (l *List) EndingOf(p *Problem) Ending {
 		i = slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == "" || s.alone })
 	}
 	if i < 0 {
-		return EndRemoved
+		return nil
 	}
-	return namesakes[i].ending(p)
+	return &namesakes[i]
 }
 
-func (s jobStatus) ending(p *Problem) Ending {
-	var host string
+func (s *jobStatus) scopeOf(p *Problem) string {
 	if s.byHost {
-		host = p.Node
+		return p.Node
 	}
-	switch {
+	return ""
+}
+
+func (s *jobStatus) ending(p *Problem) Ending {
+	switch host := s.scopeOf(p); {
 	case s.switchedOff:
 		return EndDisabled
 	case host != "" && !slices.Contains(s.places, host):

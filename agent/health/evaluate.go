@@ -33,8 +33,6 @@ const (
 	NeedsNothing        Need = iota
 	NeedsDetails             // The caller must add Timeline.Details.
 	NeedsLongestSuccess      // The caller must add Details.LongestSuccess.
-	NeedsChain               // The caller must add Timeline.Chain.
-	NeedsPrerequisites       // The caller must add Timeline.Prerequisites.
 )
 
 // Evaluate decides the health of a job. It changes none of its arguments, and equal arguments give equal verdicts.
@@ -156,7 +154,7 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 	if isRunning || isQueued || s.Retries+s.OpenRounds > 0 {
 		return true
 	}
-	dependsOnOtherJobs := (e.Chain != nil || e.Prerequisites != nil) && len(conditions) > 0
+	dependsOnOtherJobs := e.Chained && len(conditions) > 0
 	if dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
 		return true
 	}
@@ -186,21 +184,23 @@ func (v Verdict) Report() JobReport {
 	s := v.subject
 	report := s.Places[0].JobReport
 	report.IsOverdue = !s.Exempt && (report.Outstanding.IsOverdue(s.MinGrace) || report.LongRun.IsOverdue(s.MinGrace))
-	report.FailedAgain = len(s.FailedAgain) > 0
 	if len(s.Misses) > 0 {
 		report.Missed = &s.Misses[0].Missed
 	}
-	for _, run := range s.Latest {
-		if run.Outcome != api.OutcomeCancelled || slices.Contains(s.Killed, run.ID) {
-			report.Failed = &api.Run{
-				ID: run.ID, Node: run.Node, Outcome: run.Outcome, Cause: run.Cause, Attempt: run.Attempt,
-				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
-			}
-			if v := run.Values; v != nil { // The advice repeats these values.
-				report.Failed.Values = &api.Values{Set: v.Set, Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing}
-			}
-			break
+	if len(s.Backlogs) > 0 {
+		report.Undone = undoneOf(s.Backlogs[0].Open)
+	}
+	if len(s.Failures) > 0 {
+		f := &s.Failures[0]
+		report.FailedAgain = f.IsAgain
+		report.Failed = &api.Run{
+			ID: f.ID, Node: f.Node, Outcome: f.Outcome, Cause: f.Cause, Attempt: f.Attempt,
+			Firing: f.Run.Firing, FinishedAt: f.FinishedAt, RetryAt: f.RetryAt,
 		}
+		if v := f.Values; v != nil { // The advice repeats these values.
+			report.Failed.Values = &api.Values{Set: v.Set, Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing}
+		}
+		report.FailedSince = api.At(f.Open.First)
 	}
 	return report
 }

@@ -7,106 +7,92 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // failing finds the latest runs that have failed.
-func (s subject) failing() (found []condition) {
-	for _, run := range s.Latest {
-		if s.failed(&run) {
-			f := s.failure(&run)
-			if rest := s.Remainders[run.ID]; rest != nil && run.RetryAt.IsZero() {
-				s.adviseContinuing(&f, run.Firing, rest)
-			}
-			found = append(found, f)
-		}
+func (s subject) failing() []condition {
+	if len(s.Results.Failures) > 0 || !s.Blocked {
+		return lists.Map(s.Results.Failures, s.failure)
 	}
-	if len(found) == 0 && s.Blocked {
-		last := cmp.Or(s.LastRun, new(api.Run))
-		found = append(found, condition{Condition: api.Condition{
-			Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
-			Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix, Command: s.runOnce(setOptions(last.Values)...),
-		}})
-	}
-	return found
+	f := condition{needsFix: true, Condition: api.Condition{
+		Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
+		Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix,
+	}}
+	f.advise(s.runOn("", valuesOf(cmp.Or(s.LastRun, new(api.Run)).Values)...))
+	return []condition{f}
 }
 
-func (s subject) failed(run *api.Run) bool {
-	if run.Outcome != api.OutcomeCancelled {
-		return run.Outcome != api.OutcomeSuccess
-	}
-	// If a retry was dropped, the failure before it is final.
-	droppedRetry := run.Attempt > 1 && run.StartedAt.IsZero()
-	// A cancelled approval was only skipped, so it does not stop the round.
-	stoppedRound := s.Chained && !run.Firing.IsZero() && !s.isApproval()
-	return droppedRetry || stoppedRound || slices.Contains(s.Killed, run.ID)
-}
-
-func (s subject) failure(run *api.Run) condition {
+func (s subject) failure(failure Failure) condition {
+	run := &failure.Run
 	cause := cmp.Or(run.Cause, string(run.FailReason), run.Outcome)
-	f := condition{since: run.FinishedAt, cause: cause, Condition: api.Condition{
+	f := condition{since: run.FinishedAt, recordedAt: run.FinishedAt.Time, cause: cause, needsFix: true, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt, ErrorLine: run.ErrorLine,
 		Detail: failureText(run.Node, cause),
-		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run),
+		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(&failure),
 	}}
 	f.reported = s.hookReports(run)
-	f.undone = history.Span{First: cmp.Or(run.Firing, run.FinishedAt).Time}
-	f.undone.Last = f.undone.First
-	if streak, isKnown := s.Streaks[run.ID]; isKnown { // It is not known for a failure that only its host has reported.
-		f.undone, f.isBackfill = streak.Span, streak.IsBackfill
-		if i := slices.IndexFunc(s.Latest, func(r api.Run) bool { return s.scope(r.Node) == s.scope(run.Node) }); i >= 0 && s.Latest[i].ID == run.ID {
-			f.Since, f.Failures = api.At(streak.First), streak.Failures // The streak of the newest run includes the others.
-		}
-	}
-	s.adviseRepeat(&f, run)
-	waitsForNode := slices.Contains(s.StillGranted, run.ID)
-	if waitsForNode {
-		s.waitForNode(&f, run)
-	} else if retry := s.runningRetry(run); retry != nil {
-		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
-		f.Advice = "Wait for that attempt. " + afterRetries
-	} else {
-		if !run.RetryAt.IsZero() {
-			f.Detail += "; retry at " + instantText(run.RetryAt)
-		}
-		roundIsOpen := s.Chained && !run.Firing.IsZero() && !run.RetryAt.IsZero() // "chain retry" repeats only final failures.
-		if roundIsOpen || s.retryMayStartAnyMoment(run) {
-			f.Advice = "Wait for the retry, which starts automatically. " + afterRetries
-		}
-	}
-	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
-	if waitsForNode && s.Now.Sub(run.FinishedAt.Time) >= DefaultGrace {
-		f.retryAhead = false
-	}
 	f.manual = run.Firing.IsZero() && !s.Blocked
+	if failure.Open.Failures > 0 { // The number is not known for a failure that only its host has reported.
+		f.Since, f.Failures = api.At(failure.Open.First), failure.Open.Failures
+	}
+	s.adviseWork(&f, &failure.Work)
+	if failure.Work.Firing.IsZero() || s.IsService {
+		f.advise(s.runOn(run.Node, valuesOf(run.Values)...))
+	}
+	s.describeRetry(&f, &failure)
+
 	if run.Outcome == api.OutcomeLost {
 		f.mayHaveRun = !s.Definition.Retry.Interrupted
 		f.loss = lossID(run.ID, run.Firing, run.Attempt)
 		return f
 	}
-	if slices.Contains(s.GaveUp, run.ID) {
+	if failure.GaveUp {
 		f.loss = lossID(run.ID, run.Firing, 0) // The key is the same before and after the next success.
 	}
-	f.retryAhead = f.retryAhead || s.retryAhead(run)
+	f.retryAhead = f.retryAhead || s.retryAhead(&failure)
 	f.tolerated = s.Definition.SLA.MaxConsecutiveFailures > 0 && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), FailuresLimit)
 	return f
+}
+
+// describeRetry says what follows a failure automatically.
+func (s subject) describeRetry(f *condition, failure *Failure) {
+	run := &failure.Run
+	f.retryAhead = failure.IsRetrying && !failure.IsAgain
+	if failure.IsStillGranted {
+		s.waitForNode(f, run)
+		f.retryAhead = f.retryAhead && s.Now.Sub(run.FinishedAt.Time) < DefaultGrace
+		return
+	}
+	if retry := s.runningRetry(run); retry != nil {
+		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
+		f.Advice, f.awaitsRetry = "Wait for that attempt. "+afterRetries, true
+		return
+	}
+	if !run.RetryAt.IsZero() {
+		f.Detail += "; retry at " + instantText(run.RetryAt)
+	}
+	roundIsOpen := s.Chained && !run.Firing.IsZero() && !run.RetryAt.IsZero() // "chain retry" repeats only final failures.
+	if roundIsOpen || s.retryMayStartAnyMoment(failure) {
+		f.Advice, f.awaitsRetry = "Wait for the retry, which starts automatically. "+afterRetries, true
+	}
 }
 
 // retryAhead reports whether the notification about a failure may wait for the next attempt. A
 // retry that is long overdue must not hide the failure. A retry must not hide an earlier permanent
 // failure either, because a job whose retries last until its next firing always has a retry pending.
-func (s subject) retryAhead(run *api.Run) bool {
-	if run.RetryAt.IsZero() || slices.Contains(s.FailedAgain, run.ID) {
+func (s subject) retryAhead(run *Failure) bool {
+	if run.RetryAt.IsZero() || run.IsAgain {
 		return false
 	}
 	waitsByRule := s.Waiting != "" || s.Pause != nil
-	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || s.runningRetry(run) != nil
+	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || s.runningRetry(&run.Run) != nil
 }
 
 // retryMayStartAnyMoment reports whether a manual run could overlap with the pending retry of a run.
-func (s subject) retryMayStartAnyMoment(run *api.Run) bool {
+func (s subject) retryMayStartAnyMoment(run *Failure) bool {
 	isDue := !run.RetryAt.IsZero() && !s.Now.Before(run.RetryAt.Time)
-	return slices.Contains(s.Retrying, run.ID) || isDue && s.Retry != nil
+	return run.IsRetrying || isDue && s.Retry != nil
 }
 
 // runningRetry returns the later attempt of the same firing that is in progress, or nil.
@@ -132,15 +118,21 @@ func (s subject) overdueOn(node string) []string {
 	return nil
 }
 
-// lostBefore finds the lost runs that a later run has just replaced as the job's result. They
-// should still trigger a notification.
-func (s subject) lostBefore() (found []condition) {
-	for _, run := range s.JustLost {
-		f := s.failure(&run)
-		f.hidden = true
-		found = append(found, f)
+// past finds the results that later runs have just replaced. They should still trigger a notification.
+func (s subject) past() []condition {
+	found := append(lists.Map(s.PastFailures, s.failure), lists.Map(s.PastMisses, s.miss)...)
+	for i := range found {
+		found[i].hidden = true
 	}
-	return found
+	slices.SortStableFunc(found, func(a, b condition) int { return b.recordedAt.Compare(a.recordedAt) }) // The first of a key counts.
+	// A problem that is open has the same key, and says more.
+	return slices.DeleteFunc(found, func(f condition) bool {
+		isOnHost := func(node string) bool { return s.scope(node) == s.scope(f.Node) }
+		if f.Kind == api.ConditionMissed {
+			return slices.ContainsFunc(s.Misses, func(m Miss) bool { return isOnHost(m.Node) })
+		}
+		return f.loss == "" && slices.ContainsFunc(s.Results.Failures, func(open Failure) bool { return isOnHost(open.Node) })
+	})
 }
 
 // lossID identifies a lost run. The run ID is not suitable, because a record that another node
@@ -151,8 +143,6 @@ func lossID(id string, firing api.Instant, attempt int) string {
 	}
 	return fmt.Sprint(firing.UnixMilli(), "/", attempt)
 }
-
-func (s subject) isApproval() bool { return s.Definition.Approval || s.Command == "" && !s.Remote }
 
 // failureText joins the node and the cause of a failure. Either may be "".
 func failureText(node, cause string) string {

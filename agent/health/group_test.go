@@ -18,7 +18,7 @@ func failuresWith(lines ...string) Verdict {
 	for i, line := range lines {
 		host := fmt.Sprint("h", i)
 		lineOf[host] = line
-		v.conditions = append(v.conditions, v.subject.failure(&api.Run{ID: host, Node: host, Outcome: api.OutcomeFailure, Cause: "exited with code 1"}))
+		v.conditions = append(v.conditions, v.subject.failure(Failure{ID: host, Node: host, Outcome: api.OutcomeFailure, Cause: "exited with code 1"}))
 	}
 	v.GroupByError(func(_, runID string) (first, last []string) { return nil, []string{lineOf[runID]} })
 	return v

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -46,10 +48,21 @@ func judge(job api.Job, f Facts) Verdict {
 		Alone: f.Alone, Pods: f.Pods, NoQuorum: f.NoQuorum, Unmatched: f.Unmatched, Runners: f.Runners, Places: f.Places, Pause: f.Pause,
 	}
 	results := &Results{
-		SwitchedOff: f.SwitchedOff, Latest: f.Latest, JustLost: f.JustLost, Interrupted: f.Interrupted, Misses: f.Misses,
+		SwitchedOff: f.SwitchedOff, Failures: lists.Map(f.Latest, failureWithWork), PastFailures: lists.Map(f.JustLost, failureWithWork),
+		Interrupted: f.Interrupted, Misses: f.Misses,
 		Shared: FiringReport{Unaccounted: f.Unaccounted},
 	}
 	return explain(subject{&job, policy, placement, results, noon.Time})
+}
+
+// failureWithWork returns the failure of a run whose firing can be repaired.
+func failureWithWork(run api.Run) Failure {
+	f := Failure{Run: run, Work: workOf(run.Firing.Time, run.Firing.Time, run.Outcome != api.OutcomeFailure && run.Outcome != api.OutcomeCancelled)}
+	if run.Outcome == api.OutcomeCancelled {
+		f.Remedy.Action = ledger.Repeat
+	}
+	f.HasRun = true
+	return f
 }
 
 func endedOn(node, outcome string) []api.Run {
@@ -61,7 +74,7 @@ func TestJudge(t *testing.T) {
 	a := []string{"a"}
 	both := []string{"a", "b"}
 	failed := endedOn("a", api.OutcomeFailure)
-	missed := []Miss{{Missed: api.Missed{Firing: noon, Node: "b"}}}
+	missed := []Miss{{Missed: api.Missed{Firing: noon, Node: "b"}, Work: workOf(noon.Time, noon.Time, false)}}
 	pausedOnA := []api.Pause{{Node: "a"}}
 	bSays := func(r JobReport) []Place { return []Place{{Name: "a"}, {Name: "b", JobReport: r}} }
 	for name, c := range map[string]struct {
@@ -70,7 +83,6 @@ func TestJudge(t *testing.T) {
 		want  string // where it runs, and the kind and the command of each condition
 	}{
 		"healthy":                    {api.Job{}, Facts{Runners: a}, "a"},
-		"cancelled":                  {api.Job{}, Facts{Runners: a, Latest: endedOn("a", api.OutcomeCancelled)}, "a"},
 		"cancelled in a round":       {api.Job{}, Facts{Chained: true, Latest: endedOn("a", api.OutcomeCancelled)}, " | failing | yacron2 chain retry j -at 2026-03-01T12:00:00Z"},
 		"cancelled retry":            {api.Job{}, Facts{Runners: a, Latest: []api.Run{{Outcome: api.OutcomeCancelled, Attempt: 2}}}, "a | failing | yacron2 run j"},
 		"disabled":                   {api.Job{}, Facts{SwitchedOff: true, Unmatched: true, Latest: failed}, ""},

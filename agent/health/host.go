@@ -98,7 +98,7 @@ func (s subject) unready() (found []condition) {
 		}
 		found = append(found, condition{cause: p.Lacks, Condition: api.Condition{
 			Kind: api.ConditionStopped, Code: api.CodeNotReady, Node: p.Name,
-			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload,
+			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload, Remedy: new(reloading),
 		}})
 	}
 	return found

@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // addInterrupted finds the runs whose nodes do not answer. A node that has replaced a killed pod may have no record of
@@ -68,7 +69,7 @@ func (s subject) waitForNode(f *condition, run *api.Run) {
 	f.Detail += "; the job waits for " + run.Node + ", which has no majority and cannot confirm that all processes of the run have ended"
 	advice, command := s.Membership.ifGone(run.Node)
 	f.Advice = "Repair the connections of " + run.Node + ", and the job continues. " + advice
-	f.Command = command
+	f.Command, f.Remedy, f.Rerun = command, nil, nil
 }
 
 // hasRecordOf reports whether the start or the end of a granted run is on record.
@@ -127,7 +128,7 @@ func (s subject) adviseOnSilentRun(f *condition) {
 		return
 	}
 	f.Advice = suggestion + "If you are sure that the run on " + f.Node + " has ended, give it up"
-	f.Command = commandLine("cancel", s.Name, "-lost")
+	f.advise(api.Remedy{Action: api.RemedyCancel, Job: s.Name, Lost: true})
 }
 
 func (p *Policy) hasLostAfter() bool {
@@ -136,7 +137,7 @@ func (p *Policy) hasLostAfter() bool {
 
 // retryFollows reports whether retry.interrupted has started another attempt after a run, or is
 // about to. If the run died together with its agent, its record does not contain this information.
-func (e *evaluator) retryFollows(run *history.Run, later []*history.Run) bool {
+func (e *evaluator) retryFollows(run *history.Run) bool {
 	retry := e.Definition.Retry
 	if !run.WasInterrupted() || !scheduler.RetryFollowsInterruption(retry, run.Trigger, run.Attempt) {
 		return false
@@ -146,7 +147,7 @@ func (e *evaluator) retryFollows(run *history.Run, later []*history.Run) bool {
 	}
 	ranElsewhere := !e.Placement.Alone && run.Node != e.Placement.Self
 	if e.Entry.Remote || e.PerHost && ranElsewhere {
-		return e.hostMayStillRetry(run, later)
+		return e.hostMayStillRetry(run)
 	}
 	isGranted := slices.ContainsFunc(e.Status.Grants, func(g scheduler.Grant) bool { return g.Firing.Equal(run.Firing) })
 	isWaiting := e.Status.Retries > 0
@@ -159,9 +160,11 @@ func (e *evaluator) retryFollows(run *history.Run, later []*history.Run) bool {
 
 // hostMayStillRetry estimates whether a retry is waiting on a different host that runs its own firings. Only that host
 // knows for certain.
-func (e *evaluator) hostMayStillRetry(run *history.Run, later []*history.Run) bool {
-	supersedes := func(next *history.Run) bool { return e.repairs(run.Node, run.Firing, next) }
-	if !e.Chained && slices.ContainsFunc(later, supersedes) { // The rounds of a chain keep their retries.
+func (e *evaluator) hostMayStillRetry(run *history.Run) bool {
+	supersedes := func(next *history.Run) bool {
+		return next.StartedAt.After(ledger.Began(run)) && !next.IsBackfill() && e.replaces(run.Node, next)
+	}
+	if !e.Chained && slices.ContainsFunc(e.Runs, supersedes) { // The rounds of a chain keep their retries.
 		return false
 	}
 	retry := e.Definition.Retry

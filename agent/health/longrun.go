@@ -133,10 +133,12 @@ func (v *Verdict) addLongRun(long *Outstanding, host string) {
 
 func (s subject) longRunning(run api.RunningRun, grace time.Duration) condition {
 	detail := inProgressText(run.StartedAt.Time) + ", which is longer than the grace period of " + durationText(grace)
-	return condition{since: run.StartedAt, inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
+	f := condition{since: run.StartedAt, inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
 		Kind: api.ConditionLongRunning, Code: api.CodeLongRun, Node: run.Node, RunID: run.ID, Detail: failureText(run.Node, detail),
-		Advice: s.hangAdvice(), Command: s.cancelOn(run.Node),
+		Advice: s.hangAdvice(),
 	}}
+	f.advise(s.cancelOn(run.Node))
+	return f
 }
 
 // hangAdvice returns the text that precedes the command to cancel a run.

@@ -59,7 +59,7 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	anyNodeCounts := node == "" || s.Alone
 	explains := func(c condition) bool {
 		concernsNode := anyNodeCounts || c.Node == "" || c.Node == node
-		return concernsNode && !c.hidden
+		return concernsNode && !c.hidden && c.Code != api.CodeUndone
 	}
 	i := slices.IndexFunc(v.conditions, explains)
 	if i < 0 {
@@ -90,13 +90,10 @@ func (s subject) noSuccess(node string, o *Outstanding, detail string) condition
 		f.Node = s.RunningOn[running].Node
 		f.RunID = s.RunningOn[running].ID
 		f.Advice = s.hangAdvice()
-		f.Command = commandLine("cancel", s.Name, "-node", f.Node)
-	case s.Host != "":
-		f.Advice = "For the cause"
-		f.Command = commandLine("why", s.Name, "-node", s.Host)
+		f.advise(api.Remedy{Action: api.RemedyCancel, Job: s.Name, Node: f.Node})
 	default:
 		f.Advice = "For the cause"
-		f.Command = commandLine("why", s.Name)
+		f.advise(api.Remedy{Action: api.RemedyWhy, Job: s.Name, Node: s.Host})
 	}
 	f.Detail = failureText(f.Node, detail)
 	return f

@@ -17,7 +17,10 @@ func (s subject) paused() *api.Condition {
 	if s.Pause == nil {
 		return nil
 	}
-	return &api.Condition{Kind: api.ConditionPaused, Detail: PauseText(s.Pause) + s.pauseEffect(), Advice: toResume, Command: ResumeJob(s.Job, s.Pause)}
+	return &api.Condition{
+		Kind: api.ConditionPaused, Detail: PauseText(s.Pause) + s.pauseEffect(),
+		Advice: toResume, Command: ResumeJob(s.Job, s.Pause), Remedy: &api.Remedy{Action: api.RemedyResume, Job: s.Name},
+	}
 }
 
 // pausedOnNodes finds the pauses of single nodes. Other nodes do not take over, so the job stops if
@@ -28,6 +31,7 @@ func (s subject) pausedOnNodes() *api.Condition {
 	}
 	pauses := strings.Join(lists.Map(s.PausedOn, func(p api.Pause) string { return PauseText(&p) }), "; ")
 	c := &api.Condition{Kind: api.ConditionNodePause, Advice: toResume, Command: Resume(s.Name, &s.PausedOn[0])}
+	c.Remedy = &api.Remedy{Action: api.RemedyResume, Job: s.Name}
 	switch others := s.unpausedRunners(); {
 	case len(others) > 0:
 		c.Detail = pauses + "; it still runs on " + list(others)

@@ -121,8 +121,10 @@ func (s subject) polling() *api.Condition {
 	if s.onSeveralHosts() {
 		detail += " on " + namesText(distinct(hosts), "host")
 	}
-	return &api.Condition{
+	c := &api.Condition{
 		Kind: api.ConditionWaiting, Detail: detail, Node: poll.Node, RunID: poll.ID, Until: api.At(poll.PollUntil),
-		Advice: "To see the last attempt", Command: commandLine("job logs", s.Name, "-run", poll.ID),
+		Advice: "To see the last attempt",
 	}
+	advise(c, api.Remedy{Action: api.RemedyLogs, Job: s.Name, RunID: poll.ID})
+	return c
 }

@@ -21,10 +21,12 @@ type Problem struct {
 	Grace time.Duration `json:"grace,omitempty"`
 	// HostJob is set if Job belongs to Node alone.
 	HostJob bool `json:"-"`
-	// Past is set for a removed host or job, and for a lost run that later runs have followed. Such a
+	// Past is set for a removed host or job, and for a result that later runs have just replaced. Such a
 	// problem triggers a notification, but status does not show it.
 	Past bool `json:"-"`
 
+	// RecordedAt is set if a success has ended the problem, perhaps before it was sent. It is when the problem was recorded.
+	RecordedAt time.Time `json:"-"`
 	// ReportedByHook is set if a hook of the job or cron mail reports the same event.
 	ReportedByHook bool `json:"-"`
 
@@ -44,7 +46,7 @@ func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
 func (p *Problem) IsEvent() bool {
-	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved || p.Code == api.CodeFileEmptied
+	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved || p.Code == api.CodeFileEmptied || p.Code == api.CodeUndoneForgotten
 }
 
 // List is what one node knows about the problems of all nodes at one instant.
@@ -176,7 +178,7 @@ func (s subject) keyOf(f *condition) string {
 	switch {
 	case f.loss != "":
 		return Key(key, boundedPart(f.loss))
-	case f.Kind == api.ConditionOverdue:
+	case f.Kind == api.ConditionOverdue, f.Code == api.CodeUndone:
 		return Key(key, boundedPart(f.Code))
 	}
 	return key
@@ -193,6 +195,9 @@ func (s subject) problemOf(f *condition) Problem {
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
 	p.RecordedLine = f.ErrorLine
+	if f.hidden && f.loss == "" {
+		p.RecordedAt = f.recordedAt
+	}
 	p.ReportedByHook = s.isReportedByHook(f)
 	p.PerHost = s.PerHost
 	p.Hosts = []string{s.affectedHost(f.Node)}

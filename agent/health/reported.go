@@ -22,6 +22,8 @@ func (s subject) hookReports(run *api.Run) bool {
 
 func (s subject) isReportedByHook(f *condition) bool {
 	switch {
+	case f.Code == api.CodeUndone: // A hook has reported the failure, but not that it still counts.
+		return false
 	case f.Kind == api.ConditionMissed:
 		return s.Definition.Reported.Misses
 	case f.Code == api.CodeSLA:

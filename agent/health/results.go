@@ -1,33 +1,35 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// Results holds what Evaluate has concluded from a timeline, such as which failures and missed firings are still a
-// problem. If each host runs the job independently (Policy.PerHost), the fields Latest and Misses have an element for
-// each affected host, the newest first.
+// Results holds what Evaluate has concluded from a timeline. The ledger decides which failures and missed firings are a
+// problem. If each host runs the job independently (Policy.PerHost), the lists have an element for each affected host, the
+// newest first.
 type Results struct {
-	// Latest lists the unsuccessful runs that no later run has replaced.
-	Latest []api.Run
-	// FailedAgain lists the IDs of the runs in Latest that follow a permanent failure, with no
-	// success in between.
-	FailedAgain []string
-	// Killed lists the IDs of the runs in Latest that are a problem because the agent killed them at
-	// shutdown.
-	Killed []string
-	// Overlapping lists the IDs of the failures in Latest that started during an earlier run.
-	Overlapping []string
-	// JustLost lists the lost runs and the runs in GaveUp that left Latest less than LossKept ago.
-	JustLost []api.Run
-	// GaveUp lists the IDs of the runs that have ended the polling of a firing without a result.
-	GaveUp []string
+	// Failures has the newest unsuccessful run that is a problem or is being retried, and Misses has the newest such miss.
+	Failures []Failure
+	Misses   []Miss
+	// Backlogs has the firings that are still a problem although the job has succeeded since, because every firing counts.
+	Backlogs []Backlog
+	// PastFailures and PastMisses are no longer the job's result, but so recent that they may not have been sent yet.
+	PastFailures []Failure
+	PastMisses   []Miss
+	// LeftUndone has the firings of the newest outage whose problem a later success has ended.
+	LeftUndone []Backlog
+	// Dismissed lists the nodes whose latest failure or missed firing was dismissed.
+	Dismissed []string
+
 	// Interrupted lists the runs on nodes that do not answer.
 	Interrupted []api.RunningRun
 	// Unrecorded lists the runs that are known only from their grants.
@@ -36,36 +38,62 @@ type Results struct {
 	GivenUpAt map[string]time.Time
 	// GrantedTo lists the other nodes on which the state of the cluster shows a run.
 	GrantedTo []string
-	// Retrying lists the IDs of the runs in Latest and JustLost that retry.interrupted is repeating.
-	Retrying []string
-	// StillGranted lists the IDs of the runs in Latest whose end the cluster does not accept; see
-	// isStillGranted.
-	StillGranted []string
 	// ServiceIsUp is set if no run has ended, but a run has stayed up for long enough to resolve any
 	// earlier problem.
 	ServiceIsUp bool
 	Slow        []SlowRun
 	Reassigned  bool // See mayBeReassigned.
-	Misses      []Miss
 	// Polls lists the newest poll of each firing that is still being polled, oldest first.
-	Polls []*history.Run
-	// Remainders holds the work that is left for each run in Latest whose job has since succeeded
-	// outside of the round. Its keys are run IDs.
-	Remainders map[string]*Remainder
-	// Streaks holds the failures that end with each run in Latest. Its keys are run IDs.
-	Streaks map[string]Streak
-	// Dismissed lists the nodes whose latest failure or missed firing was dismissed.
-	Dismissed []string
-	// FailedFirings maps the ID of a failed manual run in Latest to the failed scheduled run that
-	// came before it.
-	FailedFirings map[string]api.Run
-	IsService     bool // The job keeps a process alive, so its firings do not matter.
+	Polls     []*history.Run
+	IsService bool // The job keeps a process alive, so its firings do not matter.
 	// IsNewEntry is set for an entry of a crontab that has not run, and has taken the name of an entry that has.
 	IsNewEntry bool
 	Misdated   bool // The newest run is dated in the future, and was ignored.
 
 	Shared      FiringReport // Shared describes the firings of a job that one node runs for the cluster.
 	SwitchedOff bool         // The job is disabled by its configuration, and not because a machine cannot run it.
+}
+
+// Work is some undone work of one host, with the remedy of its newest firing.
+type Work struct {
+	Open   ledger.Tally
+	Firing time.Time // It is zero if none of the work has a firing.
+	Remedy ledger.Remedy
+	HasRun bool // The newest firing has a run.
+	// IsBackfill is set if a user had asked for that firing.
+	IsBackfill bool
+	// Why is set if the newest firing is unknown for a reason that its record does not show.
+	Why string
+}
+
+// add includes an entry. isNewest says that the entry is to supply the remedy.
+func (w *Work) add(e *ledger.Entry, isNewest bool) {
+	w.Open.Add(e)
+	if !e.HasFiring || !isNewest && !w.Firing.IsZero() {
+		return
+	}
+	w.Firing, w.Remedy, w.HasRun = e.Last, e.Remedy, e.Run != nil
+	w.IsBackfill, w.Why = w.HasRun && e.Run.IsBackfill(), ""
+	if e.Standing == ledger.Unknown && e.Why != ledger.MayHaveRunText {
+		w.Why = e.Why
+	}
+}
+
+// Failure is an unsuccessful run, together with the earlier work of its host that is undone.
+type Failure struct {
+	api.Run
+	Work
+	IsAgain        bool // An earlier run has failed for good, with no success in between.
+	IsRetrying     bool // retry.interrupted is repeating the run.
+	IsStillGranted bool // See isStillGranted.
+	Overlaps       bool // The run started during an earlier run.
+	GaveUp         bool // The run has ended the polling of a firing without a result.
+}
+
+// Backlog is the undone work of one host.
+type Backlog struct {
+	Node string
+	Work
 }
 
 // PendingMiss returns the newest missed firing after which no run has started, or nil.
@@ -77,8 +105,8 @@ func (r *Results) PendingMiss() *api.Missed {
 }
 
 const (
-	// LossKept is how long a lost run stays in JustLost, which is long enough to send a notification.
-	LossKept = 90 * time.Second
+	// PastKept is how long a result that is no longer the latest is kept for a notification.
+	PastKept = 90 * time.Second
 	// completeRuns is how many of a job's newest runs the history keeps without a gap.
 	completeRuns = 50
 )
@@ -88,18 +116,18 @@ func (e *evaluator) evaluateResults() {
 	e.ignoreFutureRuns()
 	e.results.Reassigned = e.mayBeReassigned()
 	e.results.IsNewEntry = e.NameHasRuns && len(e.Runs) == 0
-	e.addRuns()
-	if e.Chained {
-		e.preferStoppedRounds()
+	for _, entries := range e.Ledgers {
+		e.readLedger(entries)
 	}
-	e.addReportedFailures()
-	e.addBlockedRound()
-	e.addMisses()
-	e.addReportedMisses()
+	e.addReports()
+	e.addPastLosses()
+	slices.SortStableFunc(e.results.Failures, func(a, b Failure) int { return b.FinishedAt.Compare(a.FinishedAt.Time) })
+	slices.SortStableFunc(e.results.Misses, func(a, b Miss) int { return b.Missed.Firing.Compare(a.Missed.Firing.Time) })
+
 	e.addInterrupted()
 	e.addSlowRuns()
 	e.addPolls()
-	if hasProblem := len(e.results.Latest)+len(e.results.Misses) > 0; hasProblem && !e.Chained {
+	if hasProblem := len(e.results.Failures)+len(e.results.Misses) > 0; hasProblem && !e.Chained {
 		e.results.IsService = e.recoversByStayingUp(outage{})
 	}
 	if running := e.Entry.RunningOn; len(e.Runs) == 0 && len(running) > 0 {
@@ -135,182 +163,171 @@ func (e *evaluator) replaces(node string, later *history.Run) bool {
 	return slices.Contains(e.Placement.Departed, node) || slices.Contains(e.OwnRuns, later)
 }
 
-// repairs reports whether a later run takes the place of the result of a firing on a node. A backfill of an older firing
-// does not, and neither does a cancelled run that is not a problem itself.
-func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) bool {
-	if later.IsBackfill() && later.Firing.Before(firing) {
-		return false
-	}
-	// A firing that was dismissed or repaired must not hide an earlier firing that was not.
-	isLaterFiring := !firing.IsZero() && later.Firing.After(firing) && !e.Definition.NewestOnly
-	isCurrentSuccess := succeeded(later) && !later.IsForPastFiring(e.Chained)
-	if e.dismissalsOn(later.Node).HasRun(later) || isLaterFiring && !isCurrentSuccess && e.wasRepaired(later.Node, later.Firing) {
-		return false
-	}
-	endsRound := e.Chained && !later.Firing.IsZero()
-	isProblem := later.IsDroppedRetry() || endsRound || e.wasKilled(later)
-	hasResult := later.Outcome != history.Cancelled || isProblem
-	return hasResult && e.replaces(node, later)
-}
-
 // actsFor reports whether a new run on runner will replace an earlier result on host. Both are node names.
 func (s subject) actsFor(runner, host string) bool {
 	isSuccessor := s.Alone || slices.Contains(s.Departed, host)
 	return !s.PerHost || runner == host || isSuccessor
 }
 
-func isRegular(run *history.Run) bool { return !run.IsBackfill() }
-
-// wasRepaired reports whether a backfill has succeeded for a firing of a node.
-func (e *evaluator) wasRepaired(node string, firing time.Time) bool {
-	return slices.ContainsFunc(e.Runs, func(run *history.Run) bool {
-		return succeeded(run) && run.Firing.Equal(firing) && run.IsForPastFiring(e.Chained) && e.replaces(node, run)
-	})
+// nodeOf returns the node that has recorded the result of an entry.
+func (e *evaluator) nodeOf(entry *ledger.Entry) string {
+	switch {
+	case entry.Failure != nil:
+		return entry.Failure.Node
+	case entry.Miss != nil:
+		return entry.Miss.Node
+	}
+	return e.Placement.Self
 }
 
-// addRuns finds the unsuccessful runs that are the job's latest result, or were until a moment ago.
-func (e *evaluator) addRuns() {
-	seen := 0
-	for i, run := range slices.Backward(e.Runs) {
-		if isRegular(run) {
-			seen++
-		}
-		if seen > completeRuns { // The success after an older run may have been dropped.
-			break
-		}
-		if !succeeded(run) && e.counts(run.Node) {
-			e.addRun(e.Runs[:i], run, e.Runs[i+1:])
-		}
-	}
-}
-
-// addRun classifies an unsuccessful run, given the runs before and after it.
-func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*history.Run) {
-	found := &e.results
-	if e.retryFollows(run, later) {
-		found.Retrying = append(found.Retrying, run.ID)
-	}
-	if e.gaveUpPolling(run) {
-		found.GaveUp = append(found.GaveUp, run.ID)
-	}
-	isDismissed := e.dismissalsOn(run.Node).HasRun(run)
-	addIfJustLost := func(resolvedAt time.Time) {
-		isUndone := run.Outcome == history.Lost && !e.wasRetried(run, later) || e.gaveUpPolling(run)
-		if isUndone && !isDismissed && e.now.Sub(resolvedAt) < LossKept {
-			found.JustLost = append(found.JustLost, apirecord.Run(*run))
-		}
-	}
-	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt, run.Values, run.RetryAt.IsZero()}, later)
-	if resolvedBy != nil {
-		addIfJustLost(resolvedBy.FinishedAt)
-		return
-	}
-	if isDismissed {
-		if !slices.Contains(found.Dismissed, run.Node) {
-			found.Dismissed = append(found.Dismissed, run.Node)
-		}
-		return
-	}
-	if rest != nil {
-		put(&found.Remainders, run.ID, rest)
-	}
-	if e.hasStayedUp(outageOf(run)) {
-		addIfJustLost(run.FinishedAt)
-		return
-	}
-	put(&found.Streaks, run.ID, e.streakOf(run, before))
-	found.Latest = append(found.Latest, apirecord.Run(*run))
-	if retryIsLate := run.RetryAt.Add(DefaultGrace); retryIsLate.After(e.now) {
-		e.wakeAt(retryIsLate)
-	}
-	if run.Outcome == history.Failure && e.overlapsEarlierRun(run) {
-		found.Overlapping = append(found.Overlapping, run.ID)
-	}
-	if e.isStillGranted(run) {
-		found.StillGranted = append(found.StillGranted, run.ID)
-	}
-	if e.wasKilled(run) {
-		found.Killed = append(found.Killed, run.ID)
-	}
-	if e.followsPermanentFailure(run, before) {
-		found.FailedAgain = append(found.FailedAgain, run.ID)
-	}
-	if earlier := e.failedFiringBefore(run, before); earlier != nil {
-		put(&found.FailedFirings, run.ID, apirecord.Run(*earlier))
-	}
-}
-
-func put[V any](m *map[string]V, key string, value V) {
-	if *m == nil {
-		*m = make(map[string]V)
-	}
-	(*m)[key] = value
-}
-
-// failedFiringBefore returns the unsuccessful run of a firing that came before a manual run, with
-// no success in between. It returns nil if there is no such run.
-func (e *evaluator) failedFiringBefore(manual *history.Run, before []*history.Run) *history.Run {
-	if !manual.Firing.IsZero() || e.Chained {
-		return nil
-	}
-	for _, earlier := range slices.Backward(before) {
-		switch {
-		case !e.replaces(earlier.Node, manual), earlier.CancelledByUser():
-		case succeeded(earlier), e.dismissalsOn(earlier.Node).HasRun(earlier):
-			return nil
-		case !earlier.Firing.IsZero():
-			return earlier
-		}
-	}
-	return nil
-}
-
-// preferStoppedRounds removes a failed manual run from Latest if a round has stopped at the job, because the round needs
-// the repair.
-func (e *evaluator) preferStoppedRounds() {
-	latest := e.results.Latest
-	e.results.Latest = slices.DeleteFunc(slices.Clone(latest), func(manual api.Run) bool {
-		stopsRound := func(run api.Run) bool {
-			return !run.Firing.IsZero() && run.RetryAt.IsZero() && (!e.PerHost || run.Node == manual.Node)
-		}
-		return manual.Firing.IsZero() && slices.ContainsFunc(latest, stopsRound)
-	})
-}
-
-// followsPermanentFailure reports whether one of the runs before a run has failed for good, with no success since.
-func (e *evaluator) followsPermanentFailure(run *history.Run, before []*history.Run) bool {
-	for _, earlier := range slices.Backward(before) {
-		if !e.replaces(earlier.Node, run) {
+// readLedger sorts the entries of one host into the results.
+func (e *evaluator) readLedger(entries []*ledger.Entry) {
+	var open []*ledger.Entry
+	var backlog, left Backlog
+	outage := ledger.NewestOutage(entries)
+	for _, entry := range entries {
+		if entry.Failure == nil && entry.Miss == nil || e.hasRecovered(entry) {
 			continue
 		}
-		if succeeded(earlier) || e.dismissalsOn(earlier.Node).HasRun(earlier) {
-			return false
-		}
-		// A newer firing drops the retries of an older firing, except in a chain.
-		retryWasDropped := !e.Chained && earlier.Firing.Before(run.Firing)
-		if earlier.Outcome == history.Failure && (earlier.RetryAt.IsZero() || retryWasDropped) {
-			return !e.hasStayedUp(outageOf(earlier))
-		}
-	}
-	return false
-}
-
-// addReportedFailures adds the failures that hosts have reported themselves, if those hosts have no
-// run among the recent runs.
-func (e *evaluator) addReportedFailures() {
-	for _, p := range e.Placement.Places {
-		if p.Failed != nil && e.dismissalsOn(p.Name).Find(p.Failed.Firing.Time, p.Failed.FinishedAt.Time) != nil {
-			e.results.Dismissed = append(e.results.Dismissed, p.Name)
-			continue
-		}
-		if p.Failed != nil && !slices.ContainsFunc(newestRuns(e.Runs), func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
-			e.results.Latest = append(e.results.Latest, *p.Failed)
-			if p.Failed.Outcome == api.OutcomeCancelled {
-				e.results.Killed = append(e.results.Killed, p.Failed.ID)
+		node := e.nodeOf(entry)
+		switch isOvertaken := entry.LaterSuccess != nil; {
+		case entry.IsProblem && isOvertaken:
+			backlog.Node = node
+			backlog.add(entry, true)
+		case entry.IsProblem, entry.GoesOn() && !isOvertaken && !wallclock.InFuture(entry.Failure.FinishedAt, e.now):
+			open = append(open, entry)
+		case entry.Dismissal != nil && !isOvertaken:
+			e.results.Dismissed = append(e.results.Dismissed, node)
+		case entry.WasProblem():
+			e.addIfRecent(entry)
+			if entry.LaterSuccess == outage && entry.IsLeft() {
+				left.Node = node
+				left.add(entry, true)
 			}
 		}
-		if p.Failed != nil && p.FailedAgain {
-			e.results.FailedAgain = append(e.results.FailedAgain, p.Failed.ID)
+	}
+	if backlog.Open.Firings > 0 {
+		e.results.Backlogs = append(e.results.Backlogs, backlog)
+	}
+	if left.Open.Firings > 0 {
+		e.results.LeftUndone = append(e.results.LeftUndone, left)
+	}
+	slices.SortStableFunc(open, func(a, b *ledger.Entry) int { return a.Began().Compare(b.Began()) })
+	e.addMiss(open, e.addFailure(open))
+}
+
+// hasRecovered applies the rules of service.go to an entry.
+func (e *evaluator) hasRecovered(entry *ledger.Entry) bool {
+	if run := entry.Failure; run != nil {
+		return run.KilledAtShutdown() && !e.Chained && !e.wasKilled(run) || e.hasStayedUp(outageOf(run))
+	}
+	return e.hasStayedUp(outage{node: entry.Miss.Node, at: entry.Last, missed: true})
+}
+
+// addFailure adds the newest failure among the open entries of a host, which are in order, and returns its entry or nil.
+func (e *evaluator) addFailure(open []*ledger.Entry) (newest *ledger.Entry) {
+	for _, entry := range open {
+		// A round that has stopped needs the repair more than a manual run does.
+		hidesRound := newest != nil && e.Chained && newest.HasFiring && !newest.GoesOn() && !entry.HasFiring
+		if entry.Failure != nil && !hidesRound {
+			newest = entry
 		}
 	}
+	if newest == nil {
+		return nil
+	}
+	f := e.failureOf(newest.Failure)
+	for _, entry := range open {
+		f.add(entry, entry.Failure != nil)
+		// A newer firing drops the retries of an older firing, except in a chain.
+		isFinal := !entry.GoesOn() || !e.Chained && entry.Last.Before(newest.First)
+		hasFailed := entry.Failure != nil && entry.Failure.Outcome != history.Lost && entry.Failure.RetryAt.IsZero()
+		f.IsAgain = f.IsAgain || entry != newest && entry.Failure != nil && (hasFailed || isFinal && entry.HasFiring)
+	}
+	if retryIsLate := f.RetryAt.Add(DefaultGrace); retryIsLate.After(e.now) {
+		e.wakeAt(retryIsLate)
+	}
+	e.results.Failures = append(e.results.Failures, f)
+	return newest
+}
+
+// failureOf describes an unsuccessful run, without its work.
+func (e *evaluator) failureOf(run *history.Run) Failure {
+	return Failure{
+		Run: apirecord.Run(*run), IsRetrying: e.retryFollows(run), IsStillGranted: e.isStillGranted(run),
+		Overlaps: run.Outcome == history.Failure && e.overlapsEarlierRun(run), GaveUp: e.gaveUpPolling(run),
+	}
+}
+
+// addIfRecent keeps a failure or a miss for a notification if a success has followed it at once.
+func (e *evaluator) addIfRecent(entry *ledger.Entry) {
+	run := entry.Failure
+	if e.since(entry.At) >= PastKept || run != nil && e.isLoss(run) {
+		return
+	}
+	if run == nil {
+		e.results.PastMisses = append(e.results.PastMisses, e.missOf(entry))
+		return
+	}
+	f := e.failureOf(run)
+	f.add(entry, true)
+	e.results.PastFailures = append(e.results.PastFailures, f)
+}
+
+// isLoss reports whether a run gets its own alert, because a later success does not tell what has become of its work.
+func (e *evaluator) isLoss(run *history.Run) bool {
+	return run.Outcome == history.Lost || e.gaveUpPolling(run)
+}
+
+// addPastLosses keeps each loss for a notification until a while after the next run has ended.
+func (e *evaluator) addPastLosses() {
+	for i, run := range e.Runs {
+		if !e.isLoss(run) || !e.counts(run.Node) {
+			continue
+		}
+		later := e.Runs[i+1:]
+		next := slices.IndexFunc(later, func(other *history.Run) bool { return e.replaces(run.Node, other) })
+		replacedAt := run.FinishedAt
+		if next >= 0 {
+			replacedAt = later[next].FinishedAt
+		}
+		isShown := slices.ContainsFunc(e.results.Failures, func(f Failure) bool { return f.ID == run.ID })
+		isSettled := e.dismissalsOn(run.Node).HasRun(run) || run.Outcome == history.Lost && e.wasRetried(run, later)
+		if !isShown && !isSettled && e.now.Sub(replacedAt) < PastKept {
+			f := e.failureOf(run)
+			f.Work = workOf(run.Firing, run.Firing, run.Outcome == history.Lost)
+			e.results.PastFailures = append(e.results.PastFailures, f)
+		}
+	}
+}
+
+// workOf returns the work of some firings that this node's ledger does not list. They are zero for a manual run.
+func workOf(first, last time.Time, isInDoubt bool) Work {
+	open := ledger.Tally{First: cmp.Or(first, last), Last: last, Firings: 1, IsInDoubt: isInDoubt}
+	return Work{Open: open, Firing: last, Remedy: ledger.Remedy{Action: ledger.Repair}}
+}
+
+// Undone returns the periods of the failures and the missed firings that are open problems, by node. The node is "" if one
+// node runs the job for the cluster.
+func (v Verdict) Undone() map[string]history.Span {
+	periods := make(map[string]history.Span)
+	for _, c := range v.conditions {
+		if c.hidden || c.undone.First.IsZero() {
+			continue
+		}
+		node := v.subject.hostOf(c.Node)
+		known := cmp.Or(periods[node], c.undone)
+		periods[node] = history.Span{First: timing.Earlier(known.First, c.undone.First), Last: timing.Later(known.Last, c.undone.Last)}
+	}
+	return periods
+}
+
+// FirstFiringOf returns the oldest firing of the open problem with a code on a node, or the zero time. node is as in Undone.
+func (v Verdict) FirstFiringOf(code, node string) time.Time {
+	for _, c := range v.conditions {
+		if c.Code == code && v.subject.hostOf(c.Node) == node {
+			return c.undone.First
+		}
+	}
+	return time.Time{}
 }

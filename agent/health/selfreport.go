@@ -61,11 +61,14 @@ type JobReport struct {
 	// The following fields repeat this host's records. On other nodes, the records of many hosts can
 	// push the originals out of the recent history.
 
-	// Failed is the newest run, if it failed, was lost or was killed at shutdown.
-	Failed      *api.Run `json:"failed,omitempty"`
-	FailedAgain bool     `json:"failed_again,omitempty"` // See Results.FailedAgain.
+	// Failed is the newest unsuccessful run that is a problem, and FailedSince is the oldest firing of that problem.
+	Failed      *api.Run    `json:"failed,omitempty"`
+	FailedAgain bool        `json:"failed_again,omitempty"` // See Failure.IsAgain.
+	FailedSince api.Instant `json:"failed_since,omitzero"`
 	// Missed is the newest miss, unless a run has succeeded since.
 	Missed *api.Missed `json:"missed,omitempty"`
+	// Undone is as in Results.Backlogs. Only the host can tell, because only it knows from when every firing counts.
+	Undone *api.Undone `json:"undone,omitempty"`
 }
 
 // FiringReport says whether the firings of a job are on time, for example whether a firing has no record or a run is
@@ -81,7 +84,7 @@ type FiringReport struct {
 // IsZero reports whether the report is empty.
 func (r *JobReport) IsZero() bool {
 	canStart := r.Lacks == "" && r.StateError == ""
-	hasRecords := r.Failed != nil || r.Missed != nil
+	hasRecords := r.Failed != nil || r.Missed != nil || r.Undone != nil
 	isOnTime := len(r.Overdue) == 0 && r.FiringReport == FiringReport{}
 	return canStart && isOnTime && !hasRecords
 }
@@ -175,7 +178,7 @@ func (r *SelfReport) Outline() string {
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
 		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
-			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero())
+			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero(), j.Undone != nil && j.Undone.Count > 0)
 	}
 	if r.Alerts.Difference != "" {
 		fmt.Fprintln(&outline, CodeAlertsDiffer)
@@ -191,7 +194,7 @@ func (r *SelfReport) Outline() string {
 func (r *JobReport) isOnlySource() bool {
 	isStopped := r.StateError != "" || !r.HeldUntil.IsZero() || r.IsStep && r.Lacks != ""
 	isOverdue := r.IsOverdue || len(r.Overdue) > 0 || !r.Unaccounted.IsZero()
-	return isStopped || isOverdue
+	return isStopped || isOverdue || r.Undone != nil
 }
 
 // Within returns the part of a node's report that fits into about room bytes. If it omits a problem

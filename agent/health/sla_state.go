@@ -6,11 +6,14 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // Limits is the part of a Timeline that is needed to check a job against its sla setting. It describes the job either
 // in the whole cluster or on one host.
 type Limits struct {
+	Job *jobspec.Job
 	// Ended lists the recent runs, oldest first. It is read only if HasNewRuns is set, because State summarises the runs.
 	Ended      []*history.Run
 	HasNewRuns bool
@@ -59,7 +62,7 @@ func (s *LimitState) IsSuspended() bool { return !s.suspendedAt.IsZero() }
 func (s *limitEvaluator) updateState() {
 	in := s.Limits
 	if in.HasNewRuns {
-		s.summariseRuns(in.Ended)
+		s.summariseRuns(ledger.Results(in.Job, in.Ended))
 	}
 	if len(in.Running) == 0 || in.Reachable {
 		s.awaySince = time.Time{}

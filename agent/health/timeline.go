@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // Policy holds the settings that apply to a job.
@@ -40,8 +41,6 @@ type Timeline struct {
 	Runs   []*history.Run   // Runs lists the ended runs, with the latest result last.
 	Misses []history.Missed // The oldest miss comes first.
 	Polls  []*history.Run   // The oldest poll comes first. Polls are not among the Runs.
-	// NewestSkip is the job's newest skipped firing, or nil. If each host decides its own firings, it is about one host.
-	NewestSkip *scheduler.Skip
 	// Grants is set on a lease backend, where a new node does not receive all records of the nodes before it.
 	Grants []scheduler.Grant
 	// NameHasRuns is set for an entry of a crontab if any entry has run under the job's present name.
@@ -53,18 +52,16 @@ type Timeline struct {
 	OwnRuns []*history.Run
 	// Left lists the nodes in the records that no longer run the job.
 	Left []string
+	// Ledgers has the job's entries in the ledger, or in the ledger of each host if the hosts decide their own firings. It omits
+	// the ledgers in which the job has nothing but successes.
+	Ledgers [][]*ledger.Entry
 
-	// Dismissals returns the dismissals that apply to the results of a node, and FailuresBefore reads the failures that are
-	// too old for Runs; see archive.Archive.FailuresBefore. Both may be nil.
-	Dismissals     func(node string) history.Dismissals
-	FailuresBefore func(node string, from, to time.Time) (count int, oldest *history.Run)
+	// Dismissals returns the dismissals that apply to the results of a node. It may be nil.
+	Dismissals func(node string) history.Dismissals
 
-	Firings *Firings   // Firings is nil if this node does not follow the job's firings.
-	Details *Details   // Details is collected on request; see Verdict.Needs.
-	Chain   []ChainJob // Chain is collected on request, and lists the jobs in dependency order.
+	Firings *Firings // Firings is nil if this node does not follow the job's firings.
+	Details *Details // Details is collected on request; see Verdict.Needs.
 	Limits  *Limits
-	// Prerequisites is collected on request, and covers the same host as NewestSkip.
-	Prerequisites []Prerequisite
 }
 
 // Firings describes the firings of a job that this node follows, which means that the node tracks their progress and
@@ -156,4 +153,12 @@ func (t *Timeline) Timestamps(visit func(...time.Time)) {
 			visit(record.Since, record.SuspendedAt)
 		}
 	}
+}
+
+// dismissalsOn returns the dismissals that apply to the results of a node.
+func (t *Timeline) dismissalsOn(node string) history.Dismissals {
+	if t.Dismissals == nil {
+		return nil
+	}
+	return t.Dismissals(node)
 }

@@ -23,6 +23,9 @@ var jobTitles = map[string]titles{
 // interruptedTitles replaces jobTitles for a run on an unreachable node, which may still succeed.
 var interruptedTitles = titles{"has lost contact with its run", "no longer has an unreachable run"}
 
+// undoneTitles replaces jobTitles for the firings that stay undone although the job has succeeded again.
+var undoneTitles = titles{"has undone firings", "no longer has undone firings"}
+
 // endingTitles replaces jobTitles and troubleTitles if the reason for the end of a problem is known.
 var endingTitles = map[Ending]string{
 	EndSucceeded: "no longer fails",
@@ -66,6 +69,7 @@ var troubleTitles = map[string]titles{
 	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
 
 	api.CodeFileEmptied:     {"A job file on HOST has become empty", "A job file on HOST has become empty"},
+	api.CodeUndoneForgotten: {"The record of an undone firing was deleted on HOST", "The record of an undone firing was deleted on HOST"},
 	api.CodeDatesEnd:        {"A file of excepted dates runs out on HOST", "A file of excepted dates no longer runs out on HOST"},
 	api.CodeTokenExpires:    {"A reusable token expires", "A reusable token no longer needs to be replaced"},
 	api.CodeFailsOnHost:     {"Jobs fail on HOST and succeed elsewhere", "Node HOST is no longer listed as failing its jobs"},
@@ -119,6 +123,8 @@ func (p *Problem) titles() titles {
 		return cmp.Or(troubleTitles[p.Code], titles{unknown, unknown + " is over"})
 	case p.Code == api.CodeInterrupted:
 		return interruptedTitles
+	case p.Code == api.CodeUndone:
+		return undoneTitles
 	}
 	return jobTitles[p.Kind]
 }

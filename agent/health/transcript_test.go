@@ -69,6 +69,7 @@ type script struct {
 	started    time.Time
 	details    health.Details
 	archived   time.Duration
+	mark       time.Time
 
 	dismissals map[string]history.Dismissals // by node
 	silences   []api.Silence
@@ -155,11 +156,6 @@ func (s *script) apply(words []string) {
 	case "moved":
 		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved,
 			Doubt: history.Moved, Reason: "it was pending when the job was moved to another chain, which may have run it"})
-	case "fifty-manual-successes":
-		for i := range 50 {
-			at := period.First.Add(time.Duration(i) * time.Second)
-			s.addRun("success", history.Span{First: at, Last: at}, node, map[string]string{"job": options["job"], "manual": ""})
-		}
 	case "granted":
 		s.status.Grants = []scheduler.Grant{{Firing: period.First, Attempt: 1, Node: node, LostAt: s.time(options["lostAt"])}}
 	case "not-granted":
@@ -181,6 +177,8 @@ func (s *script) apply(words []string) {
 		s.details.Drains[node] = health.Drains{Active: true, Since: period.First}
 	case "undrained":
 		s.details.Drains[node] = health.Drains{Ended: []history.Span{{First: s.details.Drains[node].Since, Last: period.First}}}
+	case "marked":
+		s.mark = period.First
 	case "restarted":
 		s.started = period.First
 	case "archived":
@@ -268,8 +266,6 @@ func (s *script) timeline() health.Timeline {
 		},
 	}
 	t.Dismissals = func(node string) history.Dismissals { return s.dismissals[node] }
-	skips := s.blocked["j"]
-	t.NewestSkip = health.NewestSkip(slices.DeleteFunc(slices.Clone(skips), func(skip scheduler.Skip) bool { return skip.Firing.Before(skips[len(skips)-1].Firing) }))
 	for i := range t.Grants {
 		t.Grants[i].Silent = bIsSilent
 	}
@@ -310,54 +306,14 @@ func (s *script) slotsBusy(now time.Time) []history.Span {
 	return health.BusyPeriods(s.status.Job.Uses[0].Slots, users)
 }
 
-// chain returns all jobs, in the order of their dependencies.
-func (s *script) chain() (chain []health.ChainJob) {
-	var add func(job *jobspec.Job)
-	add = func(job *jobspec.Job) {
-		if slices.ContainsFunc(chain, func(c health.ChainJob) bool { return c.Name == job.Name }) {
-			return
-		}
-		for _, before := range s.config.Jobs {
-			if slices.Contains(job.After, before.Name) {
-				add(before)
-			}
-		}
-		link := health.ChainJob{Definition: health.DefinitionOf(job), Name: job.Name, Sources: job.Sources(), WasSkipped: s.wasPresent[job.Name]}
-		link.Runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *history.Run) bool { return r.Job != job.Name })
-		chain = append(chain, link)
-	}
-	for _, job := range s.config.Jobs {
-		add(job)
-	}
-	return chain
-}
-
 func (s *script) missesOf(job string) []history.Missed {
 	return slices.DeleteFunc(slices.Clone(s.misses), func(m history.Missed) bool { return m.Job != job })
-}
-
-func (s *script) prerequisites() []health.Prerequisite {
-	all := []health.Prerequisite{}
-	for _, job := range s.chain() {
-		if !slices.Contains(s.status.Job.After, job.Name) {
-			continue
-		}
-		p := health.Prerequisite{Misses: s.missesOf(job.Name), Skips: s.blocked[job.Name]}
-		for _, run := range job.Runs {
-			if run.Outcome == "" {
-				p.Running = append(p.Running, *run)
-			} else {
-				p.Runs = append(p.Runs, run)
-			}
-		}
-		all = append(all, p)
-	}
-	return all
 }
 
 // evaluate adds the details only when they are asked for, as the agent does.
 func (s *script) evaluate(now time.Time) health.Verdict {
 	t := s.timeline()
+	t.Ledgers = s.ledgers(now)
 	for {
 		switch verdict := health.Evaluate(s.policy(), t, now); verdict.Needs {
 		case health.NeedsDetails:
@@ -366,10 +322,6 @@ func (s *script) evaluate(now time.Time) health.Verdict {
 			if len(s.status.Job.Uses) > 0 {
 				t.Details.SlotsBusy = s.slotsBusy(now)
 			}
-		case health.NeedsChain:
-			t.Chain = s.chain()
-		case health.NeedsPrerequisites:
-			t.Prerequisites = s.prerequisites()
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = &s.archived
 		default:
@@ -382,6 +334,7 @@ func (s *script) evaluate(now time.Time) health.Verdict {
 func (s *script) evaluateLimits(now time.Time) {
 	firings := s.timeline().Firings
 	s.limits.Ended, s.limits.Running = firings.Ended, firings.Running
+	s.limits.Job = s.status.Job
 	s.limits.HasNewRuns, s.limits.Reachable = true, true
 	s.limits.Dismissals = s.dismissals["a"]
 	s.limits.Round = s.progress.OldestReady

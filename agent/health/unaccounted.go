@@ -94,9 +94,7 @@ func (s subject) unaccounted() (found []condition) {
 			Detail: failureText(node, "the firing of "+instantText(api.At(due))+" has no record: "+cmp.Or(cause, "the cause is not known")),
 			Advice: "To run it now",
 		}}
-		f.mayHaveRun = true
-		f.undone = history.Span{First: due, Last: due}
-		s.adviseCatchUp(&f)
+		s.adviseWork(&f, new(workOf(due, due, true)))
 		found = append(found, f)
 	}
 	add("", s.Shared.Unaccounted, s.Obstacle)

@@ -24,21 +24,23 @@ type subject struct {
 // condition is what a rule has found on one host, or about the job as a whole.
 type condition struct {
 	api.Condition
-	since api.Instant
-	loss  string // See lossID.
+	since      api.Instant
+	recordedAt time.Time // It is set for a failure and for a miss.
+	loss       string    // See lossID.
 	// undone covers the firings that have failed or were missed. It is zero for other conditions.
-	undone     history.Span
-	isBackfill bool // A user had asked for the past firing that has failed.
+	undone history.Span
 
 	cause                 string   // cause is the part of Detail that distinguishes errors, if Code does not.
 	firstLines, lastLines []string // These are as in api.OpenProblem; see Verdict.GroupByError.
 
-	hidden     bool // The condition does not describe the job's present state, so Health omits it.
-	inhibited  bool // Another problem already reports the cause.
-	reported   bool // A hook of the job or cron mail reports the run.
-	overdue    bool // The job has not succeeded within its grace period.
-	mayHaveRun bool // The work may have been done, so a new start could repeat it.
-	manual     bool // Only a manual run has failed, so no round of the chain is affected.
+	hidden      bool // The condition does not describe the job's present state, so Health omits it.
+	inhibited   bool // Another problem already reports the cause.
+	reported    bool // A hook of the job or cron mail reports the run.
+	overdue     bool // The job has not succeeded within its grace period.
+	mayHaveRun  bool // The work may have been done, so a new start could repeat it.
+	needsFix    bool // The command helps only once the cause is fixed.
+	awaitsRetry bool // The command is needed only if the retries fail.
+	manual      bool // Only a manual run has failed, so no round of the chain is affected.
 
 	retryAhead, tolerated, drained bool // These are as in api.OpenProblem.
 }
@@ -49,7 +51,7 @@ func (f *condition) isQuiet() bool { return f.retryAhead || f.tolerated || f.dra
 // rules find what is wrong with a job, the worst first.
 var rules = []func(subject) []condition{
 	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock, subject.neverFires,
-	subject.failing, subject.interrupted, subject.lostBefore, subject.missed,
+	subject.failing, subject.interrupted, subject.missed, subject.stillUndone, subject.past,
 	subject.stranded, subject.overdue, subject.unaccounted,
 }
 
@@ -78,11 +80,11 @@ func explain(s subject) Verdict {
 
 // add completes a condition and appends it.
 func (v *Verdict) add(f condition) {
-	f.Condition = v.subject.onHost(f.Condition)
+	f.Condition = v.subject.onHost(f)
 	if f.mayHaveRun && startsJob(&f.Condition) {
-		f.Advice = "Check first whether the work was done. " + f.Advice
+		f.Advice = checkFirst + f.Advice
 	}
-	blocksSteps := f.Kind != api.ConditionOverdue || f.Code == api.CodeNoSuccess
+	blocksSteps := f.Kind != api.ConditionOverdue && f.Code != api.CodeUndone || f.Code == api.CodeNoSuccess
 	if blocksSteps && !f.manual && v.subject.Steps != nil {
 		f.Blocks = v.subject.Steps()
 	}
@@ -106,7 +108,7 @@ func (v Verdict) Health() *api.JobHealth {
 	health := &api.JobHealth{Conditions: v.merged(), Withheld: s.Withheld}
 	for _, remark := range remarks {
 		if c := remark(s); c != nil {
-			health.Conditions = append(health.Conditions, s.onHost(*c))
+			health.Conditions = append(health.Conditions, s.onHost(condition{Condition: *c}))
 		}
 	}
 	if !s.Blocked && s.Pause == nil {
@@ -160,7 +162,11 @@ func (v Verdict) parts() (parts [][]condition) {
 
 // stopped returns the condition of a job that will not run.
 func stopped(code, node, detail, advice, command string) condition {
-	return condition{cause: detail, Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
+	f := condition{cause: detail, Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
+	if command == reload {
+		f.advise(reloading)
+	}
+	return f
 }
 
 func (s subject) withoutState() (found []condition) {
@@ -243,16 +249,16 @@ func (s subject) beyond(limits []string, node string) condition {
 	switch {
 	case slices.Contains(limits, runtimeLimit):
 		f.Advice = "If the run hangs"
-		f.Command = s.cancelOn(node)
+		f.advise(s.cancelOn(node))
 	case !s.Chained && slices.Contains(limits, chainLimit):
 		f.Advice = "For the cause"
-		f.Command = commandLine("why", s.Name)
+		f.advise(api.Remedy{Action: api.RemedyWhy, Job: s.Name})
 	case len(s.After) > 0 || slices.Contains(limits, chainLimit):
 		f.Advice = "To see what the round is waiting for"
-		f.Command = commandLine("chain show", s.Name)
+		f.advise(api.Remedy{Action: api.RemedyShowChain, Job: s.Name})
 	default:
-		f.Advice = afterFix
-		f.Command = s.startOn(node)
+		f.Advice, f.needsFix = afterFix, true
+		f.advise(s.start(node))
 	}
 	return f
 }
@@ -266,7 +272,9 @@ func (s subject) awaitingApproval() *api.Condition {
 	if len(s.Awaiting) > 1 {
 		detail = fmt.Sprintf("%d rounds, the oldest from %s", len(s.Awaiting), instantText(oldest))
 	}
-	return &api.Condition{Kind: api.ConditionApproval, Detail: detail, Advice: "To continue the round", Command: s.inRound("chain approve", oldest)}
+	c := &api.Condition{Kind: api.ConditionApproval, Detail: detail, Advice: "To continue the round"}
+	advise(c, api.Remedy{Action: api.RemedyApprove, Job: s.Name, At: oldest})
+	return c
 }
 
 func list(names []string) string { return strings.Join(names, ", ") }

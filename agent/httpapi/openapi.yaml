@@ -1278,7 +1278,8 @@ paths:
         - {name: to, in: query, description: "The last firing, in the same forms.", schema: {type: string, default: now}}
         - {name: node, in: query, description: Only the jobs that this host runs for itself., schema: {type: string}}
         - {name: lost, in: query, description: Include work that may have been done., schema: {type: boolean}}
-        - {name: paused, in: query, description: Include the firings that a pause has skipped., schema: {type: boolean}}
+        - {name: paused, in: query, description: "Include the firings that a pause has skipped. Without from, that is each job's last pause.", schema: {type: boolean}}
+        - {name: latest, in: query, description: Plan only the newest firing of each job. The dismissals then cover the earlier firings., schema: {type: boolean}}
       responses:
         "200": {description: The plan., content: {application/json: {schema: {$ref: "#/components/schemas/RepairPlan"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2250,6 +2251,7 @@ components:
         work: {type: array, description: "By job, host and first firing.", items: {$ref: "#/components/schemas/RepairWork"}}
         dismissals: {type: array, description: What dismisses all work that is dismissible., items: {$ref: "#/components/schemas/Dismissal"}}
         dismissed: {type: boolean, description: The plan leaves out something because it was dismissed.}
+        latest: {type: boolean, description: The agent has applied the parameter latest.}
         gaps: {type: array, description: The periods in which the agent may have overlooked failures., items: {$ref: "#/components/schemas/AuditPeriod"}}
         notes: {type: array, items: {type: string}}
     RepairWork:
@@ -2263,8 +2265,9 @@ components:
         state:
           type: string
           description: Only ready work is repaired. Later versions may add states.
-          enum: [ready, needs-lost, needs-paused, needs-host, needs-user, needs-access, no-records, in-progress, repeating, approval, cancelled, rejected, paused, disabled, unscheduled, manual]
+          enum: [ready, needs-lost, needs-paused, needs-host, needs-user, needs-access, no-records, in-progress, repeating, approval, cancelled, rejected, paused, disabled, unscheduled, manual, earlier]
         action: {type: string, description: In words.}
+        reason: {type: string, description: Why the firings are not repaired.}
         steps: {type: array, description: The jobs at which the repair begins., items: {type: string}}
         count: {type: integer}
         more: {type: boolean, description: "Further firings follow, because a plan has at most 1,000 for each job and state."}
@@ -2283,6 +2286,24 @@ components:
               firing: {$ref: "#/components/schemas/Instant"}
               run_ids: {type: array, description: The runs that have failed. Absent for a missed firing., items: {type: string}}
               fingerprint: {type: string, description: Identifies what the agent knew about the firing. It is valid for ten minutes.}
+    StandingName:
+      type: string
+      description: Whether the work of a firing is done. With `unknown`, it may have been done.
+      enum: [pending, done, undone, unknown, not-needed]
+    Standing:
+      type: object
+      description: One firing of a job, or consecutive firings with the same fate.
+      required: [first, last, count, standing]
+      additionalProperties: false
+      properties:
+        first: {$ref: "#/components/schemas/Instant"}
+        last: {$ref: "#/components/schemas/Instant"}
+        count: {type: integer}
+        standing: {$ref: "#/components/schemas/StandingName"}
+        reason: {type: string}
+        problem: {type: boolean, description: The firings are an open problem.}
+        run_id: {type: string, description: The newest attempt with the firing's own values.}
+        dismissal: {$ref: "#/components/schemas/Dismissal"}
     Dismissal:
       type: object
       required: [job, up_to]
@@ -2432,6 +2453,38 @@ components:
               until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the deadline of the polling."}
               failures: {type: integer, description: "For a failed run, how many runs have failed since the last success."}
               since: {$ref: "#/components/schemas/Instant", description: The oldest firing of these runs.}
+              undone:
+                title: Undone
+                type: object
+                description: The firings that the condition covers.
+                required: [first, last, count]
+                additionalProperties: false
+                properties:
+                  first: {$ref: "#/components/schemas/Instant"}
+                  last: {$ref: "#/components/schemas/Instant"}
+                  count: {type: integer}
+                  in_doubt: {type: boolean, description: Some of the work may have been done.}
+              remedy:
+                title: Remedy
+                type: object
+                description: The command as data. The fields are the options of that command.
+                required: [action]
+                additionalProperties: false
+                properties:
+                  action:
+                    type: string
+                    description: A command of yacron2. `dismiss` stands for `repair -dismiss`. Later versions may add actions.
+                    enum: [repair, dismiss, run, chain run, chain retry, chain approve, cancel, resume, reload, why, chain show, job history, job logs]
+                  job: {type: string}
+                  node: {type: string}
+                  at: {$ref: "#/components/schemas/Instant", description: One firing or round.}
+                  from: {$ref: "#/components/schemas/Instant", description: The first firing of a period.}
+                  to: {$ref: "#/components/schemas/Instant", description: Absent if the period has no end.}
+                  again: {type: boolean}
+                  lost: {type: boolean, description: "Include work that may have been done. With `cancel`, give up a run whose node does not answer."}
+                  steps: {type: array, items: {type: string}, description: The jobs at which a round continues.}
+                  set: {type: array, items: {type: string}, description: "Parameters as NAME=VALUE, or as NAME if the user must supply the value."}
+                  run_id: {type: string}
               rerun:
                 title: Rerun
                 type: object
@@ -2868,6 +2921,8 @@ components:
               approval: {type: boolean, description: It runs no command and waits for a decision.}
               all_done: {type: boolean, description: It runs even if jobs before it have failed.}
               fingerprint: {type: string, description: "Identifies its newest run and the values of the round, for if_unchanged."}
+              standing: {$ref: "#/components/schemas/StandingName", description: Absent if the job has no record in the round.}
+              stopped: {type: boolean, description: The round has stopped at this job.}
               needs_approval: {type: boolean, description: Only that decision is missing in this round.}
               awaiting: {type: array, description: "All rounds that wait for this approval, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
               node: {type: string}
@@ -3129,6 +3184,7 @@ components:
           type: object
           description: By run ID, why a retry has moved to a different node, or has not moved despite `retry.elsewhere`.
           additionalProperties: {type: string}
+        standings: {type: array, description: "The recent firings that are not simply done, or the firing at the requested time.", items: {$ref: "#/components/schemas/Standing"}}
         dismissals: {type: array, description: "The recent dismissals, or those that cover the requested time.", items: {$ref: "#/components/schemas/Dismissal"}}
         fails_since:
           type: object

@@ -24,7 +24,7 @@ func (h *archiveRoutes) repairPlan(w response, r *http.Request) error {
 	p := paramsOf(r)
 	q := inspect.RepairQuery{
 		Selection: p.selection("job"), Sees: tokenOf(r).sees, Period: p.firings(),
-		Node: p.Get("node"), Lost: p.bool("lost", false), Paused: p.bool("paused", false),
+		Node: p.Get("node"), Lost: p.bool("lost", false), Paused: p.bool("paused", false), Latest: p.bool("latest", false),
 		Audit: func(from, to time.Time, selects func(string) bool) (api.Audit, error) {
 			return h.auditor.Audit(r.Context(), trail.Request{From: from, To: to, Selects: selects})
 		},
@@ -116,21 +116,14 @@ func (h *controlRoutes) dismiss(w response, r *http.Request) error {
 		return conflict(answer.Reason)
 	}
 	h.actions.logRequest(r, jobName(r))
-	return w.json(apiDismissal(jobName(r), h.local.otherNode(r), &stored))
-}
-
-func apiDismissal(job, host string, d *history.Dismissal) api.Dismissal {
-	return api.Dismissal{
-		Job: job, Host: host, First: api.At(d.First), Last: api.At(d.Last), UpTo: api.At(d.UpTo), Manual: d.Manual, Paused: d.Paused,
-		Note: d.Note, By: d.By, At: api.At(d.At),
-	}
+	return w.json(inspect.APIDismissal(jobName(r), h.local.otherNode(r), &stored))
 }
 
 // dismissalsOf returns api.Why.Dismissals. at is zero unless the request asks about one firing.
 func (h *jobRoutes) dismissalsOf(why *api.Why, job *scheduler.JobStatus, at time.Time) (list []api.Dismissal) {
 	for _, d := range h.catalog.Dismissals(job, cmp.Or(why.OnNode, why.Host, why.Node)) {
 		if at.IsZero() || d.Covers(at, time.Time{}) {
-			list = append(list, apiDismissal(why.Name, why.Host, &d))
+			list = append(list, inspect.APIDismissal(why.Name, why.Host, &d))
 		}
 	}
 	return list

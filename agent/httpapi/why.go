@@ -37,7 +37,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		h.narrowWhy(&why, job, node)
 		decider.Host = h.local.otherNode(r)
 	}
-	why.Dismissals = h.dismissalsOf(&why, &job, at)
+	why.Dismissals, why.Standings = h.dismissalsOf(&why, &job, at), h.catalog.Standings(&job, why.OnNode, at)
 	for _, v := range h.decisions(decider, at) {
 		d := apiDecision(v)
 		if runs.Cluster {

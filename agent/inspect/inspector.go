@@ -61,6 +61,8 @@ type Inspector struct {
 	clock     *wallclock.Clock
 	runTimes  runTimes
 	cache     cache
+	outages   outageCache
+	marks     markStore
 	alerts    alertWatch
 	started   time.Time // by the monotonic clock
 	startedAt time.Time // by the wall clock
@@ -70,7 +72,7 @@ type Inspector struct {
 func New(c Config) *Inspector {
 	return &Inspector{
 		cfg: c, local: c.Local(), disputes: &disputes{local: c.Local(), peers: c.Peers}, runTimes: runTimes{archive: c.Archive},
-		alerts: alertWatch{salt: rand.Text()}, clock: c.Clock, started: time.Now(), startedAt: c.Clock.Now(),
+		marks: markStore{kv: c.History.LocalKV}, alerts: alertWatch{salt: rand.Text()}, clock: c.Clock, started: time.Now(), startedAt: c.Clock.Now(),
 	}
 }
 

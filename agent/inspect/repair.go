@@ -26,9 +26,9 @@ type RepairQuery struct {
 	Selection jobset.Selection
 	Sees      func(job string) bool // whether the user may see and start a job
 	// Period returns the firings to consider in a time zone. If it is nil, the plan covers the open problems.
-	Period       func(*time.Location) history.Span
-	Node         string
-	Lost, Paused bool
+	Period               func(*time.Location) history.Span
+	Node                 string
+	Lost, Paused, Latest bool
 	// Audit compares the firings of some jobs with the records. The end of the period is exclusive.
 	Audit func(from, to time.Time, selects func(job string) bool) (api.Audit, error)
 }
@@ -40,9 +40,14 @@ type repairInquiry struct {
 	coverage   archive.Coverage
 	isCaughtUp bool
 
-	chains   []*repair.Chain
-	statuses map[*repair.Job]*scheduler.JobStatus
-	end      time.Time // see readUpTo
+	chains []plannedChain
+	end    time.Time // see readUpTo
+}
+
+// plannedChain is a chain of a plan, with the source of its records.
+type plannedChain struct {
+	*repair.Chain
+	chainSource
 }
 
 // RepairPlan returns what a repair would do.
@@ -51,7 +56,7 @@ func (in *Inspector) RepairPlan(ctx context.Context, q RepairQuery) (api.RepairP
 	if err != nil {
 		return api.RepairPlan{}, err
 	}
-	r := &repairInquiry{snapshot: in.clusterSnapshot(ctx), RepairQuery: q, coverage: coverage, statuses: make(map[*repair.Job]*scheduler.JobStatus)}
+	r := &repairInquiry{snapshot: in.clusterSnapshot(ctx), RepairQuery: q, coverage: coverage}
 	r.isCaughtUp = r.runs.alone || !coverage.CatchingUp && in.cfg.Dispatcher.HasCaughtUp()
 
 	// The states are read before the records, so that a run which ends meanwhile is in one of them.
@@ -73,15 +78,14 @@ func (in *Inspector) RepairPlan(ctx context.Context, q RepairQuery) (api.RepairP
 		}
 		plan.Gaps = gaps
 	}
-	plan.Notes = r.notesOnHosts()
+	plan.Notes, plan.Latest = r.notesOnHosts(), q.Latest
 	return plan, nil
 }
 
 func (r *repairInquiry) plan() api.RepairPlan {
 	plans := make([]api.RepairPlan, len(r.chains))
-	lists.OnAllCores(r.chains, func(i int, c *repair.Chain) {
-		plans[i] = repair.Plan(c, repair.Options{Lost: r.Lost, Paused: r.Paused, Now: r.now})
-	})
+	options := repair.Options{Lost: r.Lost, Paused: r.Paused, Latest: r.Latest, OnlyProblems: r.Period == nil, Chains: len(r.chains)}
+	lists.OnAllCores(r.chains, func(i int, c plannedChain) { plans[i] = repair.Plan(c.Chain, options) })
 	return repair.Combine(plans)
 }
 
@@ -155,63 +159,90 @@ func (r *repairInquiry) addChain(members []*scheduler.JobStatus) {
 	})
 	undone := lists.Map(verdicts, health.Verdict.Undone)
 	for _, host := range hosts {
-		c := &repair.Chain{Host: host, Outdated: r.whyOutdated(host), Refusal: refusal}
-		if r.Period != nil {
-			c.Period = r.Period(first.Job.Location)
-			c.Period.Last = timing.Earlier(c.Period.Last, r.now)
-		} else {
-			c.Period, c.IsService = unionOn(host, undone), verdicts[0].Results().IsService
-			if c.Period.First.IsZero() {
-				continue // The host has no problem with this chain.
+		src := chainSource{members, host}
+		period := r.periodOf(src, undone)
+		if period.First.IsZero() {
+			continue // The host has no problem with this chain.
+		}
+		c := r.newRepairChain(src, verdicts)
+		c.Period, c.Refusal = period, refusal
+		c.IsService = r.Period == nil && verdicts[0].Results().IsService
+		r.chains = append(r.chains, plannedChain{c, src})
+	}
+}
+
+// periodOf returns the firings of a chain that the plan covers, or the zero period. undone has the problems of each job by host.
+func (r *repairInquiry) periodOf(src chainSource, undone []map[string]history.Span) (period history.Span) {
+	if r.Period != nil {
+		period = r.Period(src.first().Job.Location)
+		return history.Span{First: period.First, Last: timing.Earlier(period.Last, r.now)}
+	}
+	for i, job := range src.members {
+		spans := []history.Span{undone[i][src.host]}
+		if r.Paused {
+			spans = append(spans, r.lastPause(src, job))
+		}
+		for _, s := range spans {
+			if !s.First.IsZero() {
+				period = history.Span{First: timing.Earlier(cmp.Or(period.First, s.First), s.First), Last: timing.Later(period.Last, s.Last)}
 			}
 		}
-		r.addJobs(c, members, verdicts)
-		r.chains = append(r.chains, c)
 	}
+	period.First = period.First.Truncate(time.Second)
+	return period
 }
 
-// unionOn returns the period that covers the periods of a host. It is zero if the host has none.
-func unionOn(host string, periods []map[string]history.Span) (all history.Span) {
-	for _, byHost := range periods {
-		if s, found := byHost[host]; found {
-			all = history.Span{First: timing.Earlier(cmp.Or(all.First, s.First), s.First), Last: timing.Later(all.Last, s.Last)}
+// lastPause returns the newest pause of a job where its repair would run, or the zero period.
+func (r *repairInquiry) lastPause(src chainSource, status *scheduler.JobStatus) (last history.Span) {
+	job, records := status.Job, r.cfg.History
+	for _, p := range append(records.Pauses.PeriodsWith(job.Name, job.Labels), records.NodePausePeriods(job.Name, r.runnerOf(src.host, job), r.runs.Node)...) {
+		if p.First.After(last.First) && p.First.Before(r.now) {
+			last = history.Span{First: p.First, Last: timing.Earlier(cmp.Or(p.Last, r.now), r.now)}
 		}
 	}
-	all.First = all.First.Truncate(time.Second)
-	return all
+	return last
 }
 
-// addJobs adds the jobs of a chain with their present state.
-func (r *repairInquiry) addJobs(c *repair.Chain, members []*scheduler.JobStatus, verdicts []health.Verdict) {
-	followsState := r.isOwn(c.Host, members[0].Job) || c.Host == "" && r.view != nil && !r.view.Worker()
-	c.KnownUpTo = r.now.Add(-scheduler.RecordsSettle)
-	if followsState {
-		c.Repeats, c.KnownUpTo = r.cfg.Dispatcher.RecentRepeats(members[0].Job.Name)
+// runnerOf returns the node on which the repair of a job would run. host is as in api.RepairWork.
+func (r *repairInquiry) runnerOf(host string, job *jobspec.Job) string {
+	return cmp.Or(host, job.Decide(r.elect, r.view).Owner, r.runs.Node)
+}
+
+// newRepairChain returns a chain with its present state, but without records.
+func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdict) *repair.Chain {
+	c := &repair.Chain{
+		Chain: r.newChain(src, &r.coverage), Host: src.host, KnownUpTo: r.now.Add(-scheduler.RecordsSettle), Outdated: r.whyOutdated(src.host),
+		Paused: make(map[string]bool), Obstacles: make(map[string]string),
 	}
-	for i, status := range members {
-		j := &repair.Job{Job: status.Job, IsRemote: status.Host != "", Paused: r.isPausedOn(c.Host, status), Obstacle: r.obstacle(c.Host, status.Job)}
-		if followsState {
-			j.Progress = r.cfg.Dispatcher.Progress(j.Name)
-		}
-		if followsState || status.Host != "" {
-			j.Awaiting = lists.Map(status.Awaiting, func(a scheduler.Awaited) time.Time { return a.At })
-		}
-		if due := verdicts[i].Unaccounted(c.Host); !due.IsZero() {
+	if r.followsState(src) {
+		c.Repeats, c.KnownUpTo = r.cfg.Dispatcher.RecentRepeats(src.first().Job.Name)
+	}
+	if len(src.members) > 1 || len(src.first().Job.Parameters) > 0 {
+		c.OldMembers = r.oldMembersFor(src)
+	}
+	for i, status := range src.members {
+		j := c.Jobs[i]
+		c.Paused[j.Name], c.Obstacles[j.Name] = r.isPausedOn(src, status), r.obstacle(src, status.Job)
+		if due := verdicts[i].FirstFiringOf(api.CodeUnaccounted, src.host); !due.IsZero() {
 			j.Unaccounted = []history.Span{{First: due, Last: due}}
+		}
+		if since := verdicts[i].FirstFiringOf(api.CodeUndone, src.host); !since.IsZero() { // A different host has the mark.
+			c.Mark = timing.Earlier(cmp.Or(c.Mark, since), since)
 		}
 		if r.Sees(j.Name) {
 			c.Name = cmp.Or(c.Name, j.Name)
 		} else {
 			c.Hidden = true
 		}
-		c.CompleteAfter = timing.Later(c.CompleteAfter, r.completeAfter(c.Host, status))
-		c.Jobs, r.statuses[j] = append(c.Jobs, j), status
+		c.IsNamed = c.IsNamed || slices.Contains(r.Selection.Patterns, j.Name)
 	}
+	return c
 }
 
-// isOwn reports whether only this node decides the firings of a job on a host, which is as in api.RepairWork.
-func (r *repairInquiry) isOwn(host string, job *jobspec.Job) bool {
-	return r.perHost(job) && cmp.Or(host, r.runs.Node) == r.runs.Node
+// oldMembersFor returns repair.Chain.OldMembers. The state of a chain that each host runs is changed only by that host.
+func (r *repairInquiry) oldMembersFor(src chainSource) string {
+	isInvolved := func(node string) bool { return !r.perHost(src.first().Job) || node == src.host }
+	return health.FirstNames(slices.DeleteFunc(slices.Clone(r.oldMembers()), func(node string) bool { return !isInvolved(node) }))
 }
 
 // whyOutdated returns repair.Chain.Outdated.
@@ -227,33 +258,19 @@ func (r *repairInquiry) whyOutdated(host string) string {
 	return ""
 }
 
-// completeAfter returns repair.Chain.CompleteAfter for one job.
-func (r *repairInquiry) completeAfter(host string, job *scheduler.JobStatus) (after time.Time) {
-	for _, name := range r.namesOf(job) {
-		after = timing.Later(after, r.coverage.Since(name))
-	}
-	for _, gap := range r.coverage.Gaps {
-		if host == "" || gap.Node == "" || gap.Node == host {
-			after = timing.Later(after, gap.To)
-		}
-	}
-	return after
-}
-
 // isPausedOn reports whether a job is paused where its repair would run.
-func (r *repairInquiry) isPausedOn(host string, job *scheduler.JobStatus) bool {
-	if r.isOwn(host, job.Job) || job.Host != "" {
+func (r *repairInquiry) isPausedOn(src chainSource, job *scheduler.JobStatus) bool {
+	if r.isOwn(src) || job.Host != "" {
 		return job.Pause != nil
 	}
-	runner := cmp.Or(host, job.Job.Decide(r.elect, r.view).Owner, r.runs.Node)
-	_, isPausedThere := r.cfg.History.NodePauses(job.Job.Name, r.runs.Node)[runner]
+	_, isPausedThere := r.cfg.History.NodePauses(job.Job.Name, r.runs.Node)[r.runnerOf(src.host, job.Job)]
 	return isPausedThere || r.cfg.History.PauseEverywhere(job.Job.Name, job.Job.Labels) != nil
 }
 
-// obstacle returns repair.Job.Obstacle.
-func (r *repairInquiry) obstacle(host string, job *jobspec.Job) string {
-	isLease := r.view != nil && r.view.Lease() != nil
-	if r.isOwn(host, job) || host == "" && isLease && !job.Excluded {
+// obstacle returns an element of repair.Chain.Obstacles.
+func (r *repairInquiry) obstacle(src chainSource, job *jobspec.Job) string {
+	host, isLease := src.host, r.view != nil && r.view.Lease() != nil
+	if r.isOwn(src) || host == "" && isLease && !job.Excluded {
 		return ""
 	}
 	runner := cmp.Or(host, job.Decide(r.elect, r.view).Owner)

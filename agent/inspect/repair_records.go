@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
-	"github.com/yacron2/yacron2/agent/repair"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -52,11 +52,6 @@ func (s recordSources) combine(names []string, host string) (all recordSource) {
 	return all
 }
 
-// namesOf returns the present and the former names of a job.
-func (r *repairInquiry) namesOf(job *scheduler.JobStatus) []string {
-	return lists.Distinct(slices.Concat(job.AllNames(job.Job.Name), r.cfg.History.Names().Former(job.Job.Name)))
-}
-
 // addRecords adds the records of all jobs.
 func (r *repairInquiry) addRecords(ctx context.Context) error {
 	if len(r.chains) == 0 {
@@ -68,20 +63,17 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 		source.loaded = append(source.loaded, history.Record{Run: &run})
 	}
 	var names []string
-	for _, status := range r.statuses {
-		names = append(names, r.namesOf(status)...)
+	for _, c := range r.chains {
+		for _, status := range c.members {
+			names = append(names, r.namesOf(status)...)
+		}
 	}
-	subsets, err := r.cfg.Archive.SplitJobs(sortedSet(names), "", history.SkipKind, history.DismissalKind, history.HostDismissalKind)
+	subsets, err := r.cfg.Archive.SplitJobs(sortedSet(names), ledgerKinds...)
 	if err != nil {
 		return err
 	}
 	for key, subset := range subsets {
 		sources.at(key.Job, key.Node).archived = subset
-	}
-	if r.Period == nil {
-		if err := r.extendToLastSuccess(sources); err != nil {
-			return err
-		}
 	}
 	if err := r.addLateRuns(sources); err != nil {
 		return err
@@ -94,9 +86,9 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 		c.Repeats = slices.DeleteFunc(c.Repeats, func(repeat scheduler.Repeat) bool { return !r.hasRecordsOf(repeat, c, sources) })
 	}
 	errs := make([]error, len(r.chains))
-	lists.OnAllCores(r.chains, func(i int, c *repair.Chain) {
-		for _, j := range c.Jobs {
-			errs[i] = cmp.Or(errs[i], ctx.Err(), r.readJob(read, c, j, sources.combine(r.namesOf(r.statuses[j]), c.Host)))
+	lists.OnAllCores(r.chains, func(i int, c plannedChain) {
+		for k, status := range c.members {
+			errs[i] = cmp.Or(errs[i], ctx.Err(), r.readJob(read, c, k, sources.combine(r.namesOf(status), c.Host)))
 		}
 	})
 	return cmp.Or(errs...)
@@ -105,19 +97,19 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 // hasRecordsOf reports whether this node has the records of some recent requests in the period of a chain. Time alone proves
 // nothing, because records can be held up for any length of time. The newest request must have its run here, if it had one. The
 // older ones are not known individually, so their records must also have had time to arrive.
-func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c *repair.Chain, sources recordSources) bool {
+func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, sources recordSources) bool {
 	switch {
 	case repeat.First.After(c.Period.Last), repeat.Last.Before(c.Period.First):
 		return false
-	case r.isOwn(c.Host, c.Jobs[0].Job):
+	case r.isOwn(c.chainSource):
 		return true
 	case r.now.Sub(repeat.At) < scheduler.RecordsSettle:
 		return false
 	case repeat.LeftNoRun:
 		return true
 	}
-	for _, j := range c.Jobs {
-		source := sources.combine(r.namesOf(r.statuses[j]), c.Host)
+	for _, status := range c.members {
+		source := sources.combine(r.namesOf(status), c.Host)
 		for record, err := range r.cfg.Archive.Read(source.archived, repeat.At.Add(-audit.LookBack), time.Time{}) {
 			if err == nil && record.Run != nil && record.Run.RepeatedAt.Equal(repeat.At) {
 				return true
@@ -125,37 +117,6 @@ func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c *repair.Chain, s
 		}
 	}
 	return false
-}
-
-// extendToLastSuccess moves the start of each period back over the failures that precede it. The problem that has given the
-// period is based on the recent records only.
-func (r *repairInquiry) extendToLastSuccess(sources recordSources) error {
-	for _, c := range r.chains {
-		problemBegan := c.Period.First
-		for _, j := range c.Jobs {
-			for record, err := range r.cfg.Archive.Read(sources.combine(r.namesOf(r.statuses[j]), c.Host).archived, time.Time{}, problemBegan) {
-				if err != nil {
-					return err
-				}
-				run, miss := record.Run, record.Missed
-				isIgnored := record.Annotation != nil || run != nil && (run.IsPoll() || run.IsForPastFiring(len(c.Jobs) > 1))
-				if isIgnored || !r.isOfJob(record, c, j) {
-					continue
-				}
-				if run != nil && run.Outcome == history.Success {
-					break
-				}
-				began := record.Time().Truncate(time.Second)
-				if run != nil {
-					began = cmp.Or(run.Firing, began)
-				} else {
-					began = cmp.Or(miss.Oldest(), began)
-				}
-				c.Period.First = timing.Earlier(c.Period.First, began)
-			}
-		}
-	}
-	return nil
 }
 
 // period returns the period that covers those of all chains.
@@ -196,7 +157,7 @@ func (r *repairInquiry) addLateRuns(sources recordSources) error {
 type recordReader func(s archive.Subset, from, to time.Time) iter.Seq2[history.Record, error]
 
 // readJob adds the records of a job's firings in the period of its chain, and the later records that can concern them.
-func (r *repairInquiry) readJob(read recordReader, c *repair.Chain, j *repair.Job, source recordSource) error {
+func (r *repairInquiry) readJob(read recordReader, c plannedChain, position int, source recordSource) error {
 	records := source.loaded
 	for record, err := range read(source.archived, c.Period.First.Add(-audit.LookBack), r.end) {
 		if err != nil {
@@ -211,24 +172,13 @@ func (r *repairInquiry) readJob(read recordReader, c *repair.Chain, j *repair.Jo
 		}
 		records = append(records, later...)
 	}
-	dismissalKind := history.DismissalKind
-	if r.perHost(j.Job) {
-		dismissalKind = history.HostDismissalKind
-	}
 	for _, record := range records {
-		switch {
-		case !r.isOfJob(record, c, j):
-		case record.Run != nil:
-			j.Runs = append(j.Runs, record.Run)
-			if record.Run.Outcome == "" && r.runs.APIRunning(*record.Run).Unreachable && !r.runs.alone {
-				j.Silent = append(j.Silent, record.Run.ID)
-			}
-		case record.Missed != nil:
-			j.Misses = append(j.Misses, record.Missed)
-		case record.Annotation.Kind == history.SkipKind:
-			j.Skips = append(j.Skips, outcome.ReadSkips(record.Node(), []history.Annotation{*record.Annotation})...)
-		case record.Annotation.Kind == dismissalKind:
-			j.Dismissals = append(j.Dismissals, history.ReadDismissals([]history.Annotation{*record.Annotation})...)
+		if !r.belongsTo(record, c.chainSource, c.members[position]) {
+			continue
+		}
+		c.Jobs[position].Add(record)
+		if run := record.Run; run != nil && run.Outcome == "" && !r.runs.alone && r.runs.APIRunning(*run).Unreachable {
+			c.Silent = append(c.Silent, run)
 		}
 	}
 	return nil
@@ -251,18 +201,6 @@ func endsSearch(record history.Record, end time.Time) bool {
 	return false
 }
 
-// isOfJob reports whether a record under one of a job's names belongs to that job.
-func (r *repairInquiry) isOfJob(record history.Record, c *repair.Chain, j *repair.Job) bool {
-	status := r.statuses[j]
-	if !r.runs.alone && record.IsOfHostJob() != j.Local && c.Host != r.runs.Node {
-		return false
-	}
-	if status.Host != "" || j.Crontab != nil {
-		return slices.Contains(status.AllNames(j.Name), record.Job()) && status.Has(j.Name, record)
-	}
-	return r.cfg.History.JobOf(record) == j.Name
-}
-
 // needsAudit reports whether firings without a record could change a plan. The command asks for the plan of a single firing
 // before and after each start, so that case avoids the audit if the records already decide it.
 func (r *repairInquiry) needsAudit(plan *api.RepairPlan) bool {
@@ -273,10 +211,10 @@ func (r *repairInquiry) needsAudit(plan *api.RepairPlan) bool {
 	if period.First.Before(period.Last) {
 		return true
 	}
-	lacksSuccess := func(j *repair.Job) bool {
+	lacksSuccess := func(j *ledger.Job) bool {
 		return !slices.ContainsFunc(j.Runs, func(run *history.Run) bool { return run.Firing.Equal(period.First) && run.Outcome == history.Success })
 	}
-	isUndecided := func(c *repair.Chain) bool {
+	isUndecided := func(c plannedChain) bool {
 		isListed := slices.ContainsFunc(plan.Work, func(w api.RepairWork) bool { return w.Job == c.Name && w.Host == c.Host })
 		return !isListed && slices.ContainsFunc(c.Jobs, lacksSuccess)
 	}
@@ -286,16 +224,16 @@ func (r *repairInquiry) needsAudit(plan *api.RepairPlan) bool {
 // addAudit adds the firings without a record to the jobs, and reports whether there are any. It also returns the periods in
 // which the audit cannot even tell which firings lack a record.
 func (r *repairInquiry) addAudit() (gaps []api.AuditPeriod, isChanged bool, err error) {
-	jobs := make(map[string]map[string]*repair.Job) // by name and host
+	jobs := make(map[string]map[string]*ledger.Job) // by name and host
 	for _, c := range r.chains {
 		for _, j := range c.Jobs {
 			if jobs[j.Name] == nil {
-				jobs[j.Name] = make(map[string]*repair.Job)
+				jobs[j.Name] = make(map[string]*ledger.Job)
 			}
 			jobs[j.Name][c.Host] = j
 		}
 	}
-	jobOn := func(name, node string) *repair.Job { // The audit names no node while it knows only one.
+	jobOn := func(name, node string) *ledger.Job { // The audit names no node while it knows only one.
 		if r.runs.alone {
 			node = ""
 		}

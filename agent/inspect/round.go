@@ -44,6 +44,9 @@ func (in *Inspector) Round(ctx context.Context, q peer.RoundQuery) (api.Chain, e
 			step.Fingerprint = fingerprints[step.Name]
 		}
 	}
+	if !c.At.IsZero() {
+		in.addStandings(round.Steps, c.At, q.Archived)
+	}
 	round.Rounds = append([]api.Instant{}, lists.Map(c.Rounds, api.At)...)
 	return round, nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // SelfReport returns what the other nodes must learn from this one.
@@ -119,16 +119,19 @@ func (s *snapshot) jobReport(status *scheduler.JobStatus, firings *health.Firing
 	return s.evaluate(t).Report()
 }
 
-// mustRepeatRecords reports whether this host may have a failure or a miss that other nodes have dropped to make room for
-// the records of other hosts. The records of a Local job have their own room.
+// mustRepeatRecords reports whether this host may have a problem that the other nodes cannot see. They may have dropped its
+// records to make room for those of other hosts, and they lack its mark. The records of a Local job have their own room.
 func (s *snapshot) mustRepeatRecords(status *scheduler.JobStatus) bool {
-	if s.runs.alone || status.Job.Local {
+	if s.runs.alone {
 		return false
 	}
-	last := status.LastRun
-	lastSucceeded := last == nil || last.Outcome == history.Success && !last.IsBackfill()
-	skip := s.newestSkip(status)
-	return !lastSucceeded || skip != nil && skip.Blocked || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
+	l := s.ledgerOf(s.sourceOn(status, ""))
+	return slices.ContainsFunc(l.entriesOf(status.Job.Name), func(e *ledger.Entry) bool {
+		if status.Job.Local {
+			return e.IsProblem && (e.LaterSuccess != nil || e.Count > 1)
+		}
+		return e.IsProblem || e.GoesOn()
+	})
 }
 
 // ownTroubles returns the problems that only this node can see.
@@ -155,6 +158,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 	list.Add(ambiguousSettings(in.local.Config(), node.Name)...)
 	list.Add(in.endingDateFiles(true)...)
 	list.Add(in.emptiedFiles()...)
+	list.Add(in.forgottenFirings()...)
 	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
 	return list.Problems
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -41,6 +42,14 @@ type snapshot struct {
 	busyPeriods map[limitOn][]history.Span
 	membership  func() health.Membership
 	followers   map[string]map[string][]string // see followersOn
+
+	// These serve the ledgers; see ledger.go.
+	chains        map[string]map[string]*jobspec.Chain // by hostJob.host and job name
+	members       map[hostJob][]*scheduler.JobStatus
+	ledgers       map[chainKey]*chainLedger
+	coverage      func() *archive.Coverage
+	assuredPerJob func() int
+	oldMembers    func() []string // the members that have version 0.11
 }
 
 // snapshot asks no other node.
@@ -55,6 +64,11 @@ func (in *Inspector) snapshot() *snapshot {
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = make(map[string]map[string][]string)
+	s.chains, s.members = make(map[string]map[string]*jobspec.Chain), make(map[hostJob][]*scheduler.JobStatus)
+	s.ledgers = make(map[chainKey]*chainLedger)
+	s.coverage = sync.OnceValue(in.cfg.Archive.StoredCoverage)
+	s.assuredPerJob = sync.OnceValue(in.cfg.History.AssuredPerJob)
+	s.oldMembers = sync.OnceValue(func() []string { return in.MembersBefore("0.12") })
 	s.hostJobs = sync.OnceValue(s.findHostJobs)
 	s.isMember = sync.OnceValue(in.local.memberTest)
 	return s

@@ -47,20 +47,10 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 	}
 	t.Clock = s.clock.Corrections(t.Timestamps)
 	t.Dismissals = func(node string) history.Dismissals { return s.Dismissals(t.Status, node) }
-	t.FailuresBefore = func(node string, from, to time.Time) (int, *history.Run) {
-		if !s.perHost(job) || s.runs.alone {
-			node = ""
-		}
-		return s.cfg.Archive.FailuresBefore(job.Name, node, from, to)
-	}
 	for {
 		switch verdict := health.Evaluate(policy, t, s.now); verdict.Needs {
 		case health.NeedsDetails:
 			t.Details = s.details(&t)
-		case health.NeedsChain:
-			t.Chain = s.chainOf(t.Status)
-		case health.NeedsPrerequisites:
-			t.Prerequisites = s.prerequisitesOf(t.Status)
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = new(s.longestSuccess(job))
 		default:
@@ -76,8 +66,8 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 	records.History = withPredecessors(records.History, t.Status)
 	t.Runs = records.Recent(job.Name, math.MaxInt)
 	t.Misses = records.ClusterMissed(job.Name, ShownMissed)
-	t.NewestSkip = s.newestSkip(t.Status)
 	if !s.perHost(job) {
+		s.addLedgers(t, nil)
 		return
 	}
 	nodes := nodesWithProblems(t)
@@ -92,6 +82,25 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 			t.Placement.Departed = append(t.Placement.Departed, node)
 		}
 	}
+	s.addLedgers(t, s.hostsWithLedgers(t, nodes))
+}
+
+// hostsWithLedgers returns this node and those of some nodes that still run a job. The ledger of this node includes the records
+// with its earlier names.
+func (s *snapshot) hostsWithLedgers(t *health.Timeline, nodes []string) []string {
+	self := s.runs.Node
+	isEarlierName := func(node string) bool {
+		own := s.cfg.History.Host(self)
+		return slices.ContainsFunc(own.ClusterRunRefs(t.Status.Job.Name, math.MaxInt), func(run *history.Run) bool { return run.Node == node }) ||
+			slices.ContainsFunc(own.ClusterMissed(t.Status.Job.Name, math.MaxInt), func(m history.Missed) bool { return m.Node == node })
+	}
+	hosts := slices.DeleteFunc(nodes, func(node string) bool {
+		return node == self || slices.Contains(t.Left, node) || !slices.Contains(t.Placement.PlaceNames(), node) && isEarlierName(node)
+	})
+	if !t.Status.Job.Excluded && !slices.Contains(t.Left, self) {
+		hosts = append(hosts, self)
+	}
+	return hosts
 }
 
 // nodesWithProblems returns the nodes that have a missed firing or an unsuccessful run in a timeline.
@@ -209,7 +218,7 @@ func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
 	entry := t.Entry
 	entry.HostAway = t.Status.Host != "" && health.AllDown(t.Placement.Places)
 	entry.Missed = results.PendingMiss()
-	failures := slices.DeleteFunc(slices.Clone(results.Latest), func(run api.Run) bool { return run.Outcome != api.OutcomeFailure })
+	failures := slices.DeleteFunc(slices.Clone(results.Failures), func(f health.Failure) bool { return f.Outcome != api.OutcomeFailure })
 	if len(failures) > 0 {
 		first, last := s.cfg.History.ErrorLines(entry.Name, failures[0].ID)
 		entry.LastError = health.ErrorLineOf(failures[0].ErrorLine, first, last)
@@ -217,7 +226,7 @@ func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
 	if s.perHost(t.Status.Job) {
 		shown := t.Runs[max(0, len(t.Runs)-ShownRuns):]
 		entry.RanOn = sortedSet(lists.Map(shown, func(run *history.Run) string { return run.Node }))
-		entry.FailingOn = sortedSet(lists.Map(failures, func(run api.Run) string { return run.Node }))
+		entry.FailingOn = sortedSet(lists.Map(failures, func(f health.Failure) string { return f.Node }))
 	}
 }
 

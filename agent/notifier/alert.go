@@ -32,9 +32,7 @@ func (r Sender) deliver(job *jobspec.Job, node string, hooks *report.Hooks, out 
 		r.Reporter.Report(hooks, out)
 		return
 	}
-	others := *hooks
-	others.PagerDuty = nil
-	r.Reporter.Report(&others, out)
+	r.Reporter.Report(withoutPagerDuty(hooks), out)
 
 	a := alert{r, job, ""}
 	if a.perNode() {

@@ -1,6 +1,7 @@
 package notifier
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -88,7 +89,7 @@ func (r Sender) aboutProblem(n alarm.Notification, job *jobspec.Job) *report.Rep
 		Success: n.Alarm.Resolved, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{
-			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
+			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(cmp.Or(n.LeftUndone, p.Repair)),
 			Reminder: n.Reminder, Replaced: n.IsReplaced(), StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 			FirstErrors: report.Output{Captured: len(p.FirstLines) > 0, Text: strings.Join(p.FirstLines, "\n")},
 			ErrorLine:   p.ErrorLine(),

@@ -27,6 +27,8 @@ type Sender struct {
 	Durable  bool // History survives a restart
 	// NextAttempt is scheduler.Chains.NextAttempt.
 	NextAttempt func(*history.Run) time.Time
+	// IsFailing is inspect.Inspector.IsFailing. It may be nil.
+	IsFailing func(job string) bool
 
 	// preview, unless it is nil, gets the reports of runs in place of their receivers.
 	preview func(*report.Hooks, *report.Report)
@@ -92,6 +94,10 @@ func (r Sender) finished(e scheduler.Event) {
 	}
 	switch e.Run.Outcome {
 	case history.Success:
+		if r.leavesFailureOpen(e.Run) {
+			r.send(report.OnSuccess, withoutPagerDuty(e.Job.OnSuccess), e, receipt)
+			return
+		}
 		r.sendFinal(report.OnSuccess, e.Job.OnSuccess, e, receipt)
 	case history.Failure, history.Lost:
 		r.send(report.OnFailure, e.Job.OnFailure, e, receipt)
@@ -99,6 +105,21 @@ func (r Sender) finished(e scheduler.Event) {
 			r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 		}
 	}
+}
+
+// leavesFailureOpen reports whether a success must not end the job's alerts, as after a backfill of an older firing or a trial.
+func (r Sender) leavesFailureOpen(run *history.Run) bool {
+	isScheduled := !run.Firing.IsZero() && !run.IsBackfill()
+	return !isScheduled && r.IsFailing != nil && r.IsFailing(run.Job)
+}
+
+func withoutPagerDuty(hooks *report.Hooks) *report.Hooks {
+	if hooks == nil {
+		return nil
+	}
+	others := *hooks
+	others.PagerDuty = nil
+	return &others
 }
 
 // sendFinal sends the result of the last attempt, which also goes to Healthchecks.

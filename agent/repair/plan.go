@@ -1,9 +1,6 @@
-// Package repair decides which firings an outage has left undone, and what to do about each. It uses no clock, lock, goroutine
-// or I/O. Start with [Plan]. Package inspect collects its input, and the transcripts in testdata specify it.
-//
-//	records.go   finds the firings that may be undone, and the records of each
-//	round.go     decides at which jobs a firing has stopped
-//	rules.go     decides whether such a firing is repaired, or why it is left alone
+// Package repair decides what a repair does about the firings that the ledger lists as undone. It uses no clock, lock,
+// goroutine or I/O. Start with [Plan]. Package inspect collects its input, rules.go says why a firing is left alone, and the
+// transcripts in testdata specify both this package and the ledger.
 //
 // A plan is only advice. It is based on the history, which has no consensus. The job's agreed state decides whether a
 // repair may start; see repair.go in package core.
@@ -12,7 +9,6 @@ package repair
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -20,68 +16,71 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// Options holds the user's choices, and the time of the plan.
+// Options holds the user's choices, and the size of the plan.
 type Options struct {
-	Lost, Paused bool // as in api.RepairQuery
-	Now          time.Time
+	Lost, Paused, Latest bool // as in api.RepairQuery
+	// OnlyProblems leaves out the firings whose problem a later success has ended.
+	OnlyProblems bool
+	// Chains is the number of chains in the whole plan, which share its room.
+	Chains int
 }
 
 // Chain is what a node knows about a chain, or about a job without steps. If each host has its own firings, it covers one host.
 type Chain struct {
-	Name   string       // the first of the Jobs that the user may see
-	Jobs   []*Job       // in the order of their dependencies
-	Host   string       // as in api.RepairWork
-	Period history.Span // the firings to consider
+	ledger.Chain
+	Name string // the first of the jobs that the user may see
+	Host string // as in api.RepairWork
 
-	// CompleteAfter is the time up to which the record of a success may be missing.
-	CompleteAfter time.Time
 	// KnownUpTo is as in scheduler.RepairCondition. Repeats lists the later requests whose records have arrived.
 	KnownUpTo time.Time
 	Repeats   []scheduler.Repeat
+
+	// Paused has the names of the jobs that are paused now. Obstacles says for some jobs why the connected node cannot start them.
+	Paused    map[string]bool
+	Obstacles map[string]string
+	// Silent lists the runs in progress whose nodes do not answer.
+	Silent []*history.Run
+
 	// Outdated says why the node may lack recent records, or is "".
 	Outdated string
 	// Refusal says why the request cannot repair or dismiss the chain's firings, or is "".
 	Refusal string
+	// OldMembers names the members that would repeat steps which are done, or is "".
+	OldMembers string
 	// Hidden is set if the user may not start all jobs of the chain.
 	Hidden bool
+	// IsNamed is set if the user has selected a job of the chain by its exact name.
+	IsNamed bool
 	// IsService is set if the job keeps a process running, and the user has not asked for specific firings.
 	IsService bool
 }
 
-// Job is one job of a Chain. Its records cover the period of the chain, and include the first successes after that period.
-type Job struct {
-	*jobspec.Job
-	Paused   bool
-	IsRemote bool // The job belongs to a different host, so its definition is incomplete.
-	// Obstacle says why the connected node cannot start the job, or is "".
-	Obstacle string
-
-	Runs       []*history.Run // in any order, including those in progress
-	Silent     []string       // the IDs of the runs in progress whose nodes do not answer
-	Misses     []*history.Missed
-	Skips      []scheduler.Skip
-	Dismissals history.Dismissals
-	// Unaccounted lists firings that were due and have no record. Unjudged lists those whose records may be elsewhere.
-	Unaccounted, Unjudged []history.Span
-
-	Progress *scheduler.Progress // nil if the node does not follow the state of the chain
-	Awaiting []time.Time         // the rounds that wait for the job's approval
-
-	index
-}
-
-// maxFirings is how many firings a plan has for each job and state.
-const maxFirings = 1000
+// A plan lists at most maxFirings firings for each job and state. It lists fewer if it would otherwise exceed maxPlan.
+const (
+	maxFirings = 1000
+	maxPlan    = 50_000
+)
 
 // Plan returns the plan for a chain. It changes only unexported fields of its arguments.
 func Plan(c *Chain, o Options) api.RepairPlan {
-	p := planner{Chain: c, Options: o, counts: make(map[string]int), before: positionsBefore(c.Jobs)}
-	p.usualFingerprint = Fingerprint(scheduler.RepairCondition{PlannedAt: o.Now, KnownUpTo: c.KnownUpTo})
-	p.planFirings()
-	p.planManualRuns()
+	p := planner{Chain: c, Options: o, counts: make(map[string]int), room: min(maxFirings, max(1, maxPlan/max(1, o.Chains)))}
+	p.usualFingerprint = Fingerprint(scheduler.RepairCondition{PlannedAt: c.Now, KnownUpTo: c.KnownUpTo})
+	l := ledger.Read(&c.Chain)
+	verdicts := p.judgeAll(l)
+	switch {
+	case c.Jobs[0].OnlyNewestFiringMatters():
+		p.planNewest(verdicts)
+	case o.Latest:
+		p.planLatest(verdicts)
+	default:
+		p.addAll(verdicts)
+	}
+	p.planStartsWithoutFiring(l)
 	slices.SortStableFunc(p.work, func(a, b api.RepairWork) int { return a.First.Compare(b.First.Time) })
+
 	plan := api.RepairPlan{Work: p.work, Dismissed: p.foundDismissed}
 	if !p.dismissal.UpTo.IsZero() {
 		p.dismissal.Job, p.dismissal.Host, p.dismissal.Paused = c.Name, c.Host, o.Paused
@@ -105,9 +104,9 @@ func Combine(plans []api.RepairPlan) api.RepairPlan {
 type planner struct {
 	*Chain
 	Options
-	before [][]int // for each job, the positions of the jobs that it follows
 
 	work           []api.RepairWork
+	room           int            // how many firings work may have for each state
 	counts         map[string]int // the firings in work, by state
 	dismissal      api.Dismissal
 	foundDismissed bool
@@ -115,178 +114,221 @@ type planner struct {
 	usualFingerprint string // that of the firings which nobody has repeated
 }
 
-// verdict is the plan for one firing.
+// verdict is the plan for one round of the ledger.
 type verdict struct {
-	state, action string
-	stops         []stop
+	*ledger.Round
+	state  string
+	action string // set for the firings that are repaired
+	reason string // set for the others
+	stops  []*ledger.Entry
 }
 
-// planFirings adds the undone firings of the period, oldest first.
-func (p *planner) planFirings() {
-	for _, j := range p.Jobs {
-		j.buildIndex()
+// judgeAll returns the verdicts on the rounds that need something, oldest first.
+func (p *planner) judgeAll(l *ledger.Ledger) (verdicts []verdict) {
+	rounds := l.Rounds
+	for _, run := range p.Silent {
+		i, isListed := slices.BinarySearchFunc(rounds, run.Firing, func(r ledger.Round, at time.Time) int { return r.First.Compare(at) })
+		if !isListed && !run.Firing.Before(p.Period.First) && !run.Firing.After(p.Period.Last) {
+			rounds = slices.Insert(slices.Clip(rounds), i, l.At(run.Firing))
+		}
 	}
-	points, ranges := p.candidates()
-	if p.Jobs[0].OnlyNewestFiringMatters() {
-		p.planNewest(points, ranges)
-		return
+	for i := range rounds {
+		r := &rounds[i]
+		p.foundDismissed = p.foundDismissed || r.Has(func(e *ledger.Entry) bool { return e.Dismissal != nil })
+		if v := p.judge(r); v.state != "" && !p.isOver(&v) {
+			verdicts = append(verdicts, v)
+		}
 	}
-	for _, r := range ranges {
-		points = append(points, p.firingsOf(r)...)
+	return verdicts
+}
+
+// isOver implements Options.OnlyProblems.
+func (p *planner) isOver(v *verdict) bool {
+	isWanted := func(e *ledger.Entry) bool {
+		return e.LaterSuccess == nil || e.Cause == ledger.Paused && p.Options.Paused
 	}
-	slices.SortFunc(points, time.Time.Compare)
-	for _, firing := range slices.CompactFunc(points, time.Time.Equal) {
-		p.add(firing, p.judge(firing))
+	hasProblem := v.Has(func(e *ledger.Entry) bool { return e.IsProblem })
+	return p.OnlyProblems && len(v.stops) > 0 && !hasProblem && !slices.ContainsFunc(v.stops, isWanted)
+}
+
+func (p *planner) addAll(verdicts []verdict) {
+	for _, v := range verdicts {
+		p.add(v)
 	}
-	for _, r := range ranges {
-		p.addUnknownFirings(r)
+}
+
+// splitNewest returns the verdict on the newest firing that needs work, and the verdicts before and after it. The firings
+// after it were only skipped, or have no record. newest is nil if there is no such firing.
+func (p *planner) splitNewest(verdicts []verdict) (earlier []verdict, newest *verdict, later []verdict) {
+	for i, v := range slices.Backward(verdicts) {
+		if v.state == api.RepairNeedsPaused || v.state == api.RepairNoRecords && p.Outdated == "" {
+			continue
+		}
+		earlier, newest = slices.Clone(verdicts[:i]), &v
+		if v.Count > 1 && !v.IsUnlisted {
+			before, last := *v.Round, *v.Round
+			before.Firings, last.Firings = v.CutLast()
+			earlier = append(earlier, v)
+			earlier[i].Round, newest.Round = &before, &last
+		}
+		return earlier, newest, verdicts[i+1:]
 	}
+	return nil, nil, verdicts
 }
 
 // planNewest implements "for crontab entries and run-once, only the newest firing is repaired".
-func (p *planner) planNewest(points []time.Time, ranges []*firingRange) {
-	for _, r := range ranges {
-		points = append(points, r.First, r.Last)
+func (p *planner) planNewest(verdicts []verdict) {
+	_, newest, later := p.splitNewest(verdicts)
+	for _, v := range slices.Backward(later) {
+		if p.counts[v.state] == 0 {
+			last := *v.Round
+			_, last.Firings = v.CutLast()
+			v.Round = &last
+			p.add(v)
+		}
 	}
-	points = slices.DeleteFunc(points, func(at time.Time) bool { return !contains(p.Period, at) })
-	slices.SortFunc(points, func(a, b time.Time) int { return b.Compare(a) })
-	for _, firing := range slices.CompactFunc(points, time.Time.Equal) {
-		v := p.judge(firing)
-		isOnlySkipped := v.state == api.RepairNeedsPaused || v.state == api.RepairNoRecords && p.Outdated == ""
-		if isOnlySkipped && p.counts[v.state] > 0 {
-			continue
-		}
-		p.add(firing, v)
-		if !isOnlySkipped {
-			break
-		}
+	if newest != nil {
+		p.add(*newest)
 	}
 	if !p.dismissal.First.IsZero() { // Otherwise an older firing would take the place of the dismissed one.
 		p.dismissal.First = api.At(timing.Earlier(p.Period.First, p.dismissal.First.Time))
 	}
 }
 
-// add puts a firing into the plan, unless it needs nothing.
-func (p *planner) add(firing time.Time, v verdict) {
-	if v.state == "" {
-		return
-	}
-	w := p.workFor(v)
-	if w.Dismissible {
-		p.includeInDismissal(firing, v.stops)
-	}
-	w.First = cmp.Or(w.First, api.At(firing))
-	if p.counts[v.state]++; p.counts[v.state] > maxFirings {
-		w.More = true
-		return
-	}
-	w.Count, w.Last = w.Count+1, api.At(firing)
-	if v.state != api.RepairReady && v.state != api.RepairRepeating {
-		return
-	}
-	f := api.RepairFiring{Firing: api.At(firing), Fingerprint: p.fingerprint(firing)}
-	for _, s := range v.stops {
-		if s.run != nil {
-			f.RunIDs = append(f.RunIDs, s.run.ID)
+// planLatest implements repair -latest. The dismissal of the plan covers only the firings before the newest.
+func (p *planner) planLatest(verdicts []verdict) {
+	earlier, newest, later := p.splitNewest(verdicts)
+	if p.Jobs[0].OnMissed == jobspec.MissedRunAll && !p.IsNamed && len(earlier) > 0 {
+		for _, v := range verdicts {
+			if v.state == api.RepairReady {
+				v.state, v.reason = api.RepairNeedsUser, "every firing of the job counts (name the job, or omit -latest)"
+			}
+			p.add(v)
 		}
+		return
 	}
-	w.Firings = append(w.Firings, f)
+	for _, v := range earlier {
+		if p.isDismissible(&v) && newest.state == api.RepairReady {
+			v.state, v.reason = api.RepairEarlier, "it is dismissed once the newest firing is repaired"
+		} else if v.state == api.RepairReady {
+			v.state, v.reason = api.RepairNeedsUser, "-latest covers only the newest firing"
+		}
+		p.add(v)
+	}
+	if newest != nil {
+		p.add(*newest)
+	}
+	p.addAll(later)
+}
+
+// add puts the firings of a verdict into the plan.
+func (p *planner) add(v verdict) {
+	w := p.workFor(&v)
+	if w.Dismissible && (!p.Latest || v.state == api.RepairEarlier) {
+		p.includeInDismissal(v.Span, v.Select((*ledger.Entry).IsLeft))
+	}
+	w.First = cmp.Or(w.First, api.At(v.First))
+	if v.state != api.RepairReady && v.state != api.RepairRepeating {
+		p.counts[v.state]++
+		w.Count, w.Last = w.Count+int(v.Count), api.At(timing.Later(w.Last.Time, v.Last))
+		return
+	}
+	for firing := range v.All {
+		if p.counts[v.state] >= p.room {
+			w.More = true
+			return
+		}
+		p.counts[v.state]++
+		w.Count, w.Last = w.Count+1, api.At(firing)
+		f := api.RepairFiring{Firing: api.At(firing), Fingerprint: p.fingerprint(firing, v.Round)}
+		for _, e := range v.stops {
+			if e.Run != nil {
+				f.RunIDs = append(f.RunIDs, e.Run.ID)
+			}
+		}
+		w.Firings = append(w.Firings, f)
+	}
 }
 
 // workFor returns the entry of the plan for a verdict, and creates it if necessary.
-func (p *planner) workFor(v verdict) *api.RepairWork {
-	var steps []string
-	for _, s := range v.stops {
-		if !p.Hidden {
-			steps = append(steps, s.job.Name)
-		}
+func (p *planner) workFor(v *verdict) *api.RepairWork {
+	work := api.RepairWork{Job: p.Name, Host: p.Host, State: v.state, Action: v.action, Reason: v.reason, Dismissible: p.isDismissible(v)}
+	if v.reason != "" {
+		work.Action = api.RepairLeftAlone + v.reason
 	}
-	i := slices.IndexFunc(p.work, func(w api.RepairWork) bool { return w.Action == v.action && slices.Equal(w.Steps, steps) })
+	if !p.Hidden {
+		work.Steps = namesOf(v.stops)
+	}
+	i := slices.IndexFunc(p.work, func(w api.RepairWork) bool { return w.Action == work.Action && slices.Equal(w.Steps, work.Steps) })
 	if i < 0 {
-		i = len(p.work)
-		p.work = append(p.work, api.RepairWork{
-			Job: p.Name, Host: p.Host, State: v.state, Action: v.action, Steps: steps, Dismissible: p.isDismissible(v),
-		})
+		i, p.work = len(p.work), append(p.work, work)
 	}
 	return &p.work[i]
 }
 
-// includeInDismissal extends the dismissal of the chain to a firing, which is zero for a manual run.
-func (p *planner) includeInDismissal(firing time.Time, stops []stop) {
+// includeInDismissal extends the dismissal of the chain to some firings, which are zero for a manual run.
+func (p *planner) includeInDismissal(firings history.Span, stops []*ledger.Entry) {
 	d := &p.dismissal
-	for _, s := range stops {
-		d.UpTo = api.At(timing.Later(d.UpTo.Time, s.at.Truncate(time.Millisecond).Add(time.Millisecond))) // JSON drops the nanoseconds.
+	for _, e := range stops {
+		d.UpTo = api.At(timing.Later(d.UpTo.Time, e.At.Truncate(time.Millisecond).Add(time.Millisecond))) // JSON drops the nanoseconds.
 	}
-	if firing.IsZero() {
+	if firings.First.IsZero() {
 		d.Manual = true
 		return
 	}
-	d.First, d.Last = api.At(timing.Earlier(cmp.Or(d.First.Time, firing), firing)), api.At(timing.Later(d.Last.Time, firing))
+	d.First, d.Last = api.At(timing.Earlier(cmp.Or(d.First.Time, firings.First), firings.First)), api.At(timing.Later(d.Last.Time, firings.Last))
 }
 
-// addUnknownFirings adds the firings between the ends of a range that the present schedule cannot list.
-func (p *planner) addUnknownFirings(r *firingRange) {
-	if r.unknown == 0 || !p.Period.Last.After(r.First) || !p.Period.First.Before(r.Last) {
-		return
+// planStartsWithoutFiring adds each job's newest unsuccessful start without a firing, unless the job has succeeded since.
+func (p *planner) planStartsWithoutFiring(l *ledger.Ledger) {
+	newest := make(map[*ledger.Job]*ledger.Entry)
+	for i := range l.WithoutFiring {
+		e := &l.WithoutFiring[i]
+		p.foundDismissed = p.foundDismissed || e.Dismissal != nil && e.LaterSuccess == nil
+		if e.IsProblem && (newest[e.Job] == nil || e.At.After(newest[e.Job].At)) {
+			newest[e.Job] = e
+		}
 	}
-	v := p.judge(r.Last.Add(-time.Millisecond)) // No schedule has this instant, so it stands in for those firings.
-	if v.state == "" {
-		return
-	}
-	w := p.workFor(v)
-	w.Count += int(r.unknown)
-	w.First, w.Last = cmp.Or(w.First, api.At(r.First)), api.At(timing.Later(w.Last.Time, r.Last))
-	if w.Dismissible {
-		p.includeInDismissal(timing.Later(r.First, p.Period.First), v.stops)
-		p.includeInDismissal(timing.Earlier(r.Last, p.Period.Last), v.stops)
-	}
-}
-
-// planManualRuns adds the newest run without a firing of each job, if that run has failed and the job has not succeeded since.
-func (p *planner) planManualRuns() {
 	for _, j := range p.Jobs {
-		run := j.lastManualFailure(p.Period)
-		switch {
-		case run == nil:
-		case j.Dismissals.HasRun(run):
-			p.foundDismissed = true
-		default:
-			v := verdict{api.RepairManual, leftAlone("a manual run has failed; yacron2 run starts " + j.Name), []stop{{job: j, run: run, at: run.FinishedAt}}}
-			if p.Hidden {
-				v.state, v.action = api.RepairNeedsAccess, leftAlone(hiddenText)
-			}
-			w, began := p.workFor(v), api.At(history.Record{Run: run}.Time())
-			w.Count, w.First, w.Last = 1, began, began
-			if w.Dismissible {
-				p.includeInDismissal(time.Time{}, v.stops)
-			}
+		e := newest[j]
+		if e == nil {
+			continue
+		}
+		v := verdict{state: api.RepairManual, reason: "a manual run has failed; yacron2 run starts " + j.Name, stops: []*ledger.Entry{e}}
+		if p.Hidden {
+			v.state, v.reason = api.RepairNeedsAccess, hiddenText
+		}
+		w := p.workFor(&v)
+		w.Count, w.First, w.Last = 1, api.At(e.First), api.At(e.First)
+		if w.Dismissible && !p.Latest {
+			p.includeInDismissal(history.Span{}, v.stops)
 		}
 	}
 }
 
 // fingerprint returns api.RepairFiring.Fingerprint. It names the newest repeat of the firing that has a record.
-func (p *planner) fingerprint(firing time.Time) string {
-	known := p.KnownUpTo
+func (p *planner) fingerprint(firing time.Time, r *ledger.Round) string {
+	c := scheduler.RepairCondition{PlannedAt: p.Now, KnownUpTo: p.KnownUpTo, Done: namesOf(r.Select(isKept)), Trials: namesOf(r.Select(hasTrial))}
+	if r.Has(func(e *ledger.Entry) bool { return e.WasKept }) { // The records alone would suggest that a repeat has voided them.
+		c.Done = namesOf(r.Select(func(e *ledger.Entry) bool { return e.Standing == ledger.Done }))
+	}
 	for _, repeat := range p.Repeats {
-		if contains(repeat.Span, firing) {
-			known = timing.Later(known, repeat.At)
+		if !firing.Before(repeat.First) && !firing.After(repeat.Last) {
+			c.KnownUpTo = timing.Later(c.KnownUpTo, repeat.At)
 		}
 	}
-	for _, j := range p.Jobs {
-		for _, run := range j.runs[key(firing)] {
-			known = timing.Later(known, run.RepeatedAt)
-		}
+	for i := range r.Entries {
+		c.KnownUpTo = timing.Later(c.KnownUpTo, r.Entries[i].LastRequest())
 	}
-	if known.After(p.KnownUpTo) {
-		return Fingerprint(scheduler.RepairCondition{PlannedAt: p.Now, KnownUpTo: known})
+	if c.KnownUpTo.Equal(p.KnownUpTo) && len(c.Done)+len(c.Trials) == 0 {
+		return p.usualFingerprint
 	}
-	return p.usualFingerprint
+	return Fingerprint(c)
 }
 
-func joinNames(stops []stop) string {
-	names := make([]string, len(stops))
-	for i, s := range stops {
-		names[i] = s.job.Name
+func namesOf(entries []*ledger.Entry) (names []string) {
+	for _, e := range entries {
+		names = append(names, e.Job.Name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }

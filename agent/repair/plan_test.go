@@ -19,12 +19,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // TestTranscripts runs the files in testdata. They have two commands:
 //
 //	jobs                 begins a case with one chain, in YAML
-//	plan [lost] [paused] adds the events in its input, and prints the plan for firings up to 100h, or as in from= and to=
+//	plan [OPTION...]     adds the events in its input, and prints the plan for firings up to 100h, or as in from= and to=
 //
 // A time such as 1h30m counts from midnight. An event is a line "JOB EVENT FIRING[..LAST] OPTION=VALUE...", or a setting of
 // the chain. See script.apply. After a change, "go test ./agent/repair -rewrite" updates the results.
@@ -44,7 +45,8 @@ func TestTranscripts(t *testing.T) {
 				args[arg.Key] = strings.Join(arg.Vals, "")
 			}
 			s.chain.Period = history.Span{First: s.time(args["from"]), Last: s.time(args["to"])}
-			s.plan = repair.Plan(&s.chain, repair.Options{Lost: d.HasArg("lost"), Paused: d.HasArg("paused"), Now: s.now})
+			s.chain.Now, s.chain.IsNamed = s.now, d.HasArg("named")
+			s.plan = repair.Plan(&s.chain, repair.Options{Lost: d.HasArg("lost"), Paused: d.HasArg("paused"), Latest: d.HasArg("latest")})
 			return describe(&s.plan, d.HasArg("firings"))
 		})
 	})
@@ -64,7 +66,7 @@ func newScript(t *testing.T, jobs string) *script {
 	require.NotNil(t, cfg, "the configuration should load:\n%v", diagnostics)
 	s := &script{t: t, now: midnight.Add(100 * time.Hour)}
 	for _, job := range jobspec.Chains(cfg.Jobs)[0].Members {
-		s.chain.Jobs = append(s.chain.Jobs, &repair.Job{Job: job, Progress: &scheduler.Progress{Shared: true}})
+		s.chain.Jobs = append(s.chain.Jobs, &ledger.Job{Job: job, Progress: &ledger.Progress{Shared: true}})
 	}
 	s.chain.Name = s.chain.Jobs[0].Name
 	return s
@@ -87,7 +89,9 @@ func (s *script) apply(words []string) {
 	case "complete-after":
 		s.chain.CompleteAfter = s.time(words[1])
 	case "host":
-		s.chain.Host = words[1]
+		s.chain.Host, s.chain.IsOfHost = words[1], true
+	case "old-member":
+		s.chain.OldMembers = words[1]
 	case "outdated":
 		s.chain.Outdated = "this node has no quorum"
 	case "hidden":
@@ -98,13 +102,13 @@ func (s *script) apply(words []string) {
 			j.Dismissals = append(j.Dismissals, history.Dismissal{First: d.First.Time, Last: d.Last.Time, UpTo: d.UpTo.Time, Manual: d.Manual, Paused: d.Paused})
 		}
 	default:
-		i := slices.IndexFunc(s.chain.Jobs, func(j *repair.Job) bool { return j.Name == words[0] })
+		i := slices.IndexFunc(s.chain.Jobs, func(j *ledger.Job) bool { return j.Name == words[0] })
 		require.GreaterOrEqual(s.t, i, 0, "position of the job %q", words[0])
 		s.applyToJob(s.chain.Jobs[i], words[1], words[2:])
 	}
 }
 
-func (s *script) applyToJob(j *repair.Job, event string, args []string) {
+func (s *script) applyToJob(j *ledger.Job, event string, args []string) {
 	var span history.Span
 	options := make(map[string]string)
 	for _, arg := range args {
@@ -145,18 +149,18 @@ func (s *script) applyToJob(j *repair.Job, event string, args []string) {
 	case "awaiting":
 		j.Awaiting = append(j.Awaiting, span.First)
 	case "is-paused":
-		j.Paused = true
+		s.chain.Paused = map[string]bool{j.Name: true}
 	case "is-disabled":
 		j.Enabled = false
 	case "is-elsewhere":
-		j.Obstacle = "this node cannot start it (ask the agent on b)"
+		s.chain.Obstacles = map[string]string{j.Name: "this node cannot start it (ask the agent on b)"}
 	default:
 		s.t.Fatalf("unknown event %q", event)
 	}
 }
 
 // run returns a run of one minute. It starts at the option at, or else at the option repeat, or else at its firing.
-func (s *script) run(j *repair.Job, event string, firing time.Time, options map[string]string) *history.Run {
+func (s *script) run(j *ledger.Job, event string, firing time.Time, options map[string]string) *history.Run {
 	run := &history.Run{
 		ID: fmt.Sprint(j.Name, len(j.Runs)+1), Node: "a", Firing: firing, Outcome: history.Outcome(event), Code: history.Ending(options["code"]),
 		RepeatedAt: s.time(options["repeat"]), RetryAt: s.time(options["retry"]), Trigger: options["trigger"],
@@ -177,7 +181,7 @@ func (s *script) run(j *repair.Job, event string, firing time.Time, options map[
 		run.Values = &history.RunValues{Set: map[string]string{name: value}}
 	}
 	if options["silent"] != "" {
-		j.Silent = append(j.Silent, run.ID)
+		s.chain.Silent = append(s.chain.Silent, run)
 	}
 	return run
 }

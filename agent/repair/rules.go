@@ -1,94 +1,89 @@
 package repair
 
 import (
-	"maps"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
-	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 const (
-	hiddenText      = "this token does not cover the whole chain"
-	unscheduledText = "the present schedule lacks the firing (see yacron2 run -at -again)"
+	hiddenText  = "this token does not cover the whole chain"
+	runningText = "it is running or will be retried"
 )
 
-// rule returns why a round that has stopped is not repaired, or "".
-type rule struct {
+// rules lists the reasons for leaving a stopped round alone. Each function returns "" unless its reason applies, and the first
+// reason decides.
+var rules = []struct {
 	state  string
-	reason func(p *planner, r *round) string
-}
-
-// rules lists the reasons for leaving a round alone. The first one that applies decides.
-var rules = []rule{
-	{api.RepairNeedsAccess, func(p *planner, _ *round) string { return textIf(p.Hidden, hiddenText) }},
-	{api.RepairNeedsHost, func(p *planner, _ *round) string { return p.Refusal }},
+	reason func(p *planner, v *verdict) string
+}{
+	{api.RepairNeedsAccess, func(p *planner, _ *verdict) string { return textIf(p.Hidden, hiddenText) }},
+	{api.RepairNeedsHost, func(p *planner, _ *verdict) string { return p.Refusal }},
 	{api.RepairInProgress, isRunning},
 	{api.RepairNoRecords, lacksRecords},
 	{api.RepairRejected, anyStop(wasRejected, "the round was rejected")},
-	{api.RepairCancelled, anyStop(wasCancelled, "a person has cancelled the run")},
-	{api.RepairJobDisabled, anyStop(func(s stop) bool { return !s.job.Enabled }, "the job is disabled")},
+	{api.RepairCancelled, anyStop(hasRemedy(ledger.Repeat), "a person has cancelled the run")},
+	{api.RepairJobDisabled, anyStop(func(e *ledger.Entry) bool { return !e.Job.Enabled }, "the job is disabled")},
 	{api.RepairJobPaused, isPausedNow},
 	{api.RepairNeedsPaused, wasPaused},
-	{api.RepairUnscheduled, isUnscheduled},
+	{api.RepairUnscheduled, anyStop(hasRemedy(ledger.Reschedule), "the present schedule lacks the firing (see yacron2 run -at -again)")},
 	{api.RepairNeedsUser, needsUser},
 	{api.RepairNeedsLost, mayHaveRun},
 	{api.RepairNeedsHost, hasObstacle},
+	{api.RepairNeedsHost, needsUpgrade},
 }
 
-// judge returns the plan for one firing. Its state is "" if the firing needs nothing.
-func (p *planner) judge(firing time.Time) verdict {
-	v, _ := p.judgeWithDismissal(firing)
+// judge returns the plan for a round. Its state is "" if the round needs nothing.
+func (p *planner) judge(r *ledger.Round) verdict {
+	v := verdict{Round: r, stops: r.Select(func(e *ledger.Entry) bool { return e.IsStop })}
+	isSilent := func(e *ledger.Entry) bool { return hasProcess(e) && slices.Contains(p.Silent, e.Run) }
+	isRepeating := func(e *ledger.Entry) bool { return e.GoesOn() && e.IsRepeated() }
+	switch silent := r.Select(isSilent); {
+	case len(silent) > 0:
+		v.state, v.reason, v.stops = api.RepairNoRecords, "it has started on "+silent[0].Run.Node+", which does not answer", nil
+	case len(v.stops) > 0:
+		p.judgeStopped(&v)
+	case r.Has(func(e *ledger.Entry) bool { return e.Cause == ledger.Awaiting }) && !r.Has(hasProcess):
+		v.state, v.reason = api.RepairApproval, "the round waits for an approval"
+	case r.Has(isRepeating) && !p.Hidden && p.Refusal == "":
+		v.state, v.action = api.RepairRepeating, "wait for the repeat that is in progress"
+	case r.Has((*ledger.Entry).GoesOn):
+		v.state, v.reason = api.RepairInProgress, runningText
+	}
 	return v
 }
 
-// judgeWithDismissal is like judge. If the firing is dismissed, it also returns the last firing of that dismissal.
-func (p *planner) judgeWithDismissal(firing time.Time) (v verdict, dismissedUpTo time.Time) {
-	r := p.roundAt(firing)
-	p.foundDismissed = p.foundDismissed || r.dismissal != nil
-	silent := slices.IndexFunc(r.jobs, func(s stop) bool { return hasProcess(s) && slices.Contains(s.job.Silent, s.run.ID) })
-	switch {
-	case silent >= 0:
-		v = verdict{state: api.RepairNoRecords, action: leftAlone("it has started on " + r.jobs[silent].run.Node + ", which does not answer")}
-	case len(r.stops) > 0:
-		return p.judgeStopped(&r), time.Time{}
-	case r.dismissal != nil:
-		return verdict{}, r.dismissal.Last
-	case slices.ContainsFunc(r.jobs, func(s stop) bool { return s.phase == awaiting }) && !slices.ContainsFunc(r.jobs, hasProcess):
-		v = verdict{state: api.RepairApproval, action: leftAlone("the round waits for an approval")}
-	case slices.ContainsFunc(r.jobs, func(s stop) bool { return goesOn(s) && !s.repeatedAt.IsZero() }) && !p.Hidden && p.Refusal == "":
-		v = verdict{state: api.RepairRepeating, action: "wait for the repeat that is in progress"}
-	case slices.ContainsFunc(r.jobs, goesOn):
-		v = verdict{state: api.RepairInProgress, action: leftAlone(runningText)}
-	}
-	return v, time.Time{}
-}
-
-func (p *planner) judgeStopped(r *round) verdict {
+func (p *planner) judgeStopped(v *verdict) {
 	for _, rule := range rules {
-		if reason := rule.reason(p, r); reason != "" {
-			return verdict{rule.state, leftAlone(reason), r.stops}
+		if v.reason = rule.reason(p, v); v.reason != "" {
+			v.state = rule.state
+			return
 		}
 	}
-	action := "run again"
+	v.state, v.action = api.RepairReady, "run again"
 	switch {
-	case slices.ContainsFunc(r.stops, func(s stop) bool { return s.job.IsStep() }):
-		action = "continue from the step" + textIf(len(r.stops) > 1, "s") + " " + joinNames(r.stops)
-	case !slices.ContainsFunc(r.stops, func(s stop) bool { return s.run != nil }):
-		action = "catch up"
+	case slices.ContainsFunc(v.stops, func(e *ledger.Entry) bool { return e.Job.IsStep() }):
+		v.action = "continue from the step" + textIf(len(v.stops) > 1, "s") + " " + strings.Join(namesOf(v.stops), ", ")
+	case !slices.ContainsFunc(v.stops, func(e *ledger.Entry) bool { return e.Run != nil }):
+		v.action = "catch up"
 	}
-	return verdict{api.RepairReady, action + valuesText(r.stops), r.stops}
+	v.action += valuesText(v.stops)
+	if kept := namesOf(v.Select(isKept)); len(kept) > 0 {
+		v.action += ", without " + strings.Join(kept, ", ")
+	}
 }
 
 // valuesText lists the values that a user has set for the failed runs, because the repair uses them again.
-func valuesText(stops []stop) string {
+func valuesText(stops []*ledger.Entry) string {
 	var values []string
-	for _, s := range stops {
-		for name, value := range s.setValues() {
+	for _, e := range stops {
+		if e.Run == nil {
+			continue
+		}
+		for name, value := range e.Run.RecordedValues().Set {
 			values = append(values, name+"="+value)
 		}
 	}
@@ -96,34 +91,14 @@ func valuesText(stops []stop) string {
 	return textIf(len(values) > 0, " with "+shell.Join(values...))
 }
 
-func (s *stop) setValues() map[string]string {
-	if s.run == nil {
-		return nil
-	}
-	return s.run.RecordedValues().Set
-}
-
-// removedParameter returns a parameter that a user has set for the failed run and that the job no longer has, or "". Only its
-// host knows the parameters of a host's own job.
-func (s *stop) removedParameter() string {
-	for _, name := range slices.Sorted(maps.Keys(s.setValues())) {
-		if !s.job.IsRemote && !slices.ContainsFunc(s.job.Parameters, func(p jobspec.Parameter) bool { return p.Name == name }) {
-			return name
-		}
-	}
-	return ""
-}
-
 // isDismissible reports whether the connected node can dismiss the firings of a verdict.
-func (p *planner) isDismissible(v verdict) bool {
+func (p *planner) isDismissible(v *verdict) bool {
 	switch v.state {
 	case api.RepairNeedsAccess, api.RepairInProgress, api.RepairRepeating, api.RepairApproval, api.RepairNoRecords, api.RepairNeedsPaused:
 		return false
 	}
-	return p.Refusal == "" && (p.Host == "" || p.Jobs[0].Obstacle == "") // The owner of a shared job is not needed.
+	return p.Refusal == "" && (p.Host == "" || p.Obstacles[p.Jobs[0].Name] == "") // The owner of a shared job is not needed.
 }
-
-func leftAlone(reason string) string { return api.RepairLeftAlone + reason }
 
 func textIf(condition bool, text string) string {
 	if condition {
@@ -132,103 +107,69 @@ func textIf(condition bool, text string) string {
 	return ""
 }
 
-func anyStop(matches func(stop) bool, reason string) func(*planner, *round) string {
-	return func(_ *planner, r *round) string { return textIf(slices.ContainsFunc(r.stops, matches), reason) }
+func anyStop(matches func(*ledger.Entry) bool, reason string) func(*planner, *verdict) string {
+	return func(_ *planner, v *verdict) string { return textIf(slices.ContainsFunc(v.stops, matches), reason) }
 }
 
-const runningText = "it is running or will be retried"
+func hasRemedy(action ledger.Action) func(*ledger.Entry) bool {
+	return func(e *ledger.Entry) bool { return e.Remedy.Action == action }
+}
 
-func hasProcess(s stop) bool { return s.phase == active && s.run != nil }
+func hasProcess(e *ledger.Entry) bool  { return e.Cause == ledger.Active && e.Run != nil }
+func isStarted(e *ledger.Entry) bool   { return e.IsStop || e.IsBehindStop }
+func isKept(e *ledger.Entry) bool      { return e.IsKept }
+func hasTrial(e *ledger.Entry) bool    { return isStarted(e) && e.HasSuccessfulTrial() }
+func wasRejected(e *ledger.Entry) bool { return e.Job.Approval && e.Run != nil }
 
 // isRunning finds a later step that runs despite the failure. A repair would replace it.
-func isRunning(_ *planner, r *round) string {
-	return textIf(slices.ContainsFunc(r.affected, hasProcess), runningText)
+func isRunning(_ *planner, v *verdict) string {
+	return textIf(v.Has(func(e *ledger.Entry) bool { return e.IsBehindStop && hasProcess(e) }), runningText)
 }
 
-func lacksRecords(p *planner, r *round) string {
-	if slices.ContainsFunc(r.stops, func(s stop) bool { return s.phase == unjudged }) {
+func lacksRecords(p *planner, v *verdict) string {
+	if slices.ContainsFunc(v.stops, func(e *ledger.Entry) bool { return e.Cause == ledger.Unjudged }) {
 		return "this node has no record of the firing (see yacron2 audit)"
 	}
 	return p.Outdated
 }
 
-func wasRejected(s stop) bool { return s.job.Approval && s.run != nil }
-
-func wasCancelled(s stop) bool {
-	return s.run != nil && s.run.Outcome == history.Cancelled && s.run.Code == history.Requested
-}
-
 // isPausedNow includes the later steps, which the repaired round would skip.
-func isPausedNow(_ *planner, r *round) string {
-	return textIf(slices.ContainsFunc(r.affected, func(s stop) bool { return s.job.Paused }), "the job is paused")
+func isPausedNow(p *planner, v *verdict) string {
+	return textIf(v.Has(func(e *ledger.Entry) bool { return isStarted(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
 }
 
-// isUnscheduled makes an exception for a round that has begun, because a user may have started that round.
-func isUnscheduled(p *planner, r *round) string {
-	hasBegun := len(r.jobs) > 1 && slices.ContainsFunc(r.jobs, func(s stop) bool { return s.run != nil })
-	return textIf(!hasBegun && !p.firesAt(r.firing), unscheduledText)
+func wasPaused(p *planner, v *verdict) string {
+	isSkipped := slices.ContainsFunc(v.stops, func(e *ledger.Entry) bool { return e.Cause == ledger.Paused })
+	return textIf(isSkipped && !p.Options.Paused, "a pause has skipped it (add -paused)")
 }
 
-func wasPaused(p *planner, r *round) string {
-	isSkipped := slices.ContainsFunc(r.stops, func(s stop) bool { return s.phase == paused })
-	return textIf(isSkipped && !p.Paused, "a pause has skipped it (add -paused)")
-}
-
-func needsUser(p *planner, r *round) string {
-	for _, s := range r.stops {
-		switch {
+func needsUser(p *planner, v *verdict) string {
+	for _, e := range v.stops {
+		switch name := e.Job.Name; {
 		case p.IsService:
 			return "the job seems to keep a process running (add -from, or use yacron2 run)"
-		case s.job.Approval:
-			return "nobody has decided the approval " + s.job.Name + " (see yacron2 chain approve -again)"
-		case s.phase == blocked:
-			return "no failure explains why " + s.job.Name + " was blocked (see yacron2 chain retry -from)"
-		case s.removedParameter() != "":
-			return s.job.Name + " no longer has the parameter " + s.removedParameter() + " (see yacron2 run -at -again)"
-		case s.run != nil && lacksValues(s.run.RecordedValues()):
-			return "a value of " + s.job.Name + " is secret, unknown or invalid (see yacron2 why -at)"
+		case e.Job.Approval:
+			return "nobody has decided the approval " + name + " (see yacron2 chain approve -again)"
+		case e.Cause == ledger.Blocked:
+			return "no failure explains why " + name + " was blocked (see yacron2 chain retry -from)"
+		case e.Remedy.Removed != "":
+			return name + " no longer has the parameter " + e.Remedy.Removed + " (see yacron2 run -at -again)"
+		case e.Remedy.Action == ledger.Supply:
+			return "a value of " + name + " is secret, unknown or invalid (see yacron2 why -at)"
 		}
 	}
 	return ""
-}
-
-func lacksValues(v *history.RunValues) bool {
-	return v != nil && (len(v.Unknown) > 0 || v.Missing != "" || v.BadSource != "")
 }
 
 // mayHaveRun implements "whatever may have been done needs -lost".
-func mayHaveRun(p *planner, r *round) string {
-	for _, s := range r.stops {
-		if doubt := p.doubt(s, r.firing); doubt != "" && !p.Lost {
-			return doubt + " (add -lost)"
-		}
-	}
-	return ""
+func mayHaveRun(p *planner, v *verdict) string {
+	return textIf(v.Doubt() != "" && !p.Lost, v.Doubt()+" (add -lost)")
 }
 
-// doubt says why the work of a stop may have been done, or returns "".
-func (p *planner) doubt(s stop, firing time.Time) string {
-	isLost := s.run != nil && s.run.Outcome != history.Failure && s.run.Outcome != history.Cancelled // A later version may add outcomes.
-	isInDoubt := s.miss != nil && (s.miss.Code == scheduler.CodeFenced || s.miss.Doubt != "")
-	// The job was shared at that time, so a different host may have finished the firing.
-	wasShared := p.Host != "" && (s.run != nil && s.run.Holder != 0 || s.miss != nil && s.miss.Once)
-	switch {
-	case isLost, isInDoubt, wasShared, s.phase == unaccounted:
-		return "it may have run"
-	case slices.ContainsFunc(s.job.runs[key(firing)], func(run *history.Run) bool { return run.Outcome == history.Success }):
-		return "it had succeeded before it was repeated"
-	case s.job.lastPlainSuccess.After(s.job.firstAttemptAt(firing)):
-		return "a manual run has succeeded since"
-	case !s.at.After(p.CompleteAfter):
-		return "the record of a later success may be gone"
-	}
-	return ""
-}
-
-func hasObstacle(_ *planner, r *round) string {
-	for _, s := range r.stops {
-		if s.job.Obstacle != "" {
-			return s.job.Obstacle
+func hasObstacle(p *planner, v *verdict) string {
+	for _, e := range v.stops {
+		if obstacle := p.Obstacles[e.Job.Name]; obstacle != "" {
+			return obstacle
 		}
 	}
 	return ""

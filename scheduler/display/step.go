@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // State is the state of a job in one round of its chain.
@@ -131,10 +132,17 @@ func (q *inquiry) isStoppedBy(before *Step) bool {
 func (q *inquiry) readRun() {
 	newest := q.chain.Records.Newest(q.job.Name, q.at)
 	isScheduled := q.work != nil && q.work.Request == 0
-	if newest != nil && (isScheduled || !newest.RepeatedAt.Before(q.RepeatedAt)) {
+	if newest != nil && (isScheduled || !newest.RepeatedAt.Before(q.RepeatedAt) || q.wasKept(newest)) {
 		q.Run = newest
 		q.RepeatedAt = newest.RepeatedAt
 	}
+}
+
+// wasKept reports whether a repair of an earlier job has left a step alone, because the step had succeeded.
+func (q *inquiry) wasKept(run *history.Run) bool {
+	isLater := func(s outcome.Skip) bool { return s.RepeatedAt.After(run.RepeatedAt) }
+	mayBeRepeated := q.work != nil && q.work.Phase != core.Settled || q.awaited != nil && !q.roundIsOpen
+	return run.Outcome == history.Success && !mayBeRepeated && !q.chain.Records.HasSkip(q.job.Name, q.at, isLater)
 }
 
 // is sets the state of the step. It always returns true, so that a rule can return its result.

@@ -98,6 +98,9 @@ func (r *Report) problemDetails() string {
 	}
 	if r.recovered() {
 		text := "The cause was: " + r.cause()
+		if r.Problem.Repair != "" {
+			text += "\n" + r.Problem.Repair
+		}
 		if r.Problem.StillSilenced {
 			text += "\nIt is still silenced, so a new problem will not be sent. yacron2 status lists the silence, and yacron2 unsilence ends it."
 		}

@@ -111,7 +111,8 @@ var repairCases = []struct {
 		s.broken.Store("left", true)
 		s.failAtMinute3("right")
 		s.define(scheduledJob("j", atMinute3), stepAfter("renamed", "j"), stepAfter("right", "j"), stepAfter("last", "renamed", "right"))
-		s.followAllAdvice()
+		s.term.expect(s.victim, "repair right", 1, "no failure explains why last was blocked")
+		sleep(time.Minute)
 		return []string{"renamed@3", "last@3"}
 	}},
 	{"failed step renamed with renamedFrom", func(s *repairShop) []string {

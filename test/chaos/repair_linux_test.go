@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
@@ -57,6 +58,9 @@ func (r *run) startRepairs() {
 			defer cancel()
 			var commands sync.WaitGroup
 			nodes := r.operable(r.setup.Nodes)
+			if len(nodes) > 0 {
+				dismissNewest(ctx, nodes[turn%len(nodes)].Client)
+			}
 			for i := 0; i < 2 && len(nodes) > 0; i++ {
 				turn++
 				cmd := exec.CommandContext(ctx, binary, args...)
@@ -66,6 +70,41 @@ func (r *run) startRepairs() {
 			commands.Wait()
 		})
 	})
+}
+
+// dismissNewest dismisses the newest firing that the checker does not want to repair, if that firing is undone.
+func dismissNewest(ctx context.Context, client *api.Client) {
+	firing := now().Truncate(judge.RepairedPeriod)
+	for !judge.IsDismissed(firing) {
+		firing = firing.Add(-judge.RepairedPeriod)
+	}
+	at := firing.Format(time.RFC3339)
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	plan, _ := client.RepairPlan(ctx, api.RepairQuery{Jobs: []string{judge.RepairedJob}, From: at, To: at}) // The node may be failing.
+	for _, d := range plan.Dismissals {
+		d.Note = "not needed"
+		_ = client.Dismiss(ctx, d) // The firing is repaired instead.
+	}
+}
+
+// collectStandings asks the voters in turn what has become of the firings of the repaired job.
+func (r *run) collectStandings(pass int) {
+	var firings []time.Time
+	r.withEvidence(func(e *judge.Evidence) { firings = e.RepairedFirings() })
+	standings, nodes := make(map[int64]judge.NodeStanding), r.operable(r.setup.Nodes)
+	for i, firing := range firings {
+		n := nodes[(pass+i)%len(nodes)]
+		ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
+		why, _ := n.Client.AllNodes().Why(ctx, judge.RepairedJob, firing) // An empty standing is a finding.
+		cancel()
+		said := judge.NodeStanding{Node: n.NodeName}
+		if len(why.Standings) == 1 {
+			said.Standing = why.Standings[0].Standing
+		}
+		standings[firing.Unix()] = said
+	}
+	r.withEvidence(func(e *judge.Evidence) { e.Standings = standings })
 }
 
 func (r *run) toggleOutage() {

@@ -268,6 +268,9 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 			}
 			r.collectProblems(n)
 		}
+		if r.setup.hasRepairs() {
+			r.collectStandings(pass)
+		}
 		e := r.snapshot()
 		findings := judge.Judge(e)
 		deadline := e.LastQueuedStart().Add(settleLimit)

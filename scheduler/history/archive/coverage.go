@@ -101,13 +101,24 @@ func (a *Archive) oldest(t *txn) time.Time {
 }
 
 // Coverage returns for which times the records are complete.
-func (a *Archive) Coverage() (c Coverage, err error) {
+func (a *Archive) Coverage() (Coverage, error) { return a.coverage(a.read) }
+
+// StoredCoverage is like Coverage, but it does not write the pending records first. It is empty while the disk hangs.
+func (a *Archive) StoredCoverage() *Coverage {
+	var c Coverage
+	if !a.stalled() {
+		c, _ = a.coverage(func(do func(*txn) error) error { return a.file.view(do) })
+	}
+	return &c
+}
+
+func (a *Archive) coverage(read func(func(*txn) error) error) (c Coverage, err error) {
 	flushed := a.writeError() == nil
 	if !a.hasFile() {
 		c.Pruned = a.cfg.Recent.Trimmed()
 		c.Began = timing.Later(a.created, c.Pruned[""])
 	} else {
-		err = a.read(func(t *txn) error {
+		err = read(func(t *txn) error {
 			c.Began = timing.Later(t.time(keyBegan), a.oldest(t))
 			c.Pruned = a.marks.of(t)
 			return nil

@@ -77,35 +77,6 @@ func (t *txn) eachSample(q *Query, visit func(sample)) {
 	}
 }
 
-// maxStreak bounds the records that FailuresBefore reads.
-const maxStreak = 10_000
-
-// FailuresBefore counts the failed and lost runs of a job that began in a period, back to the newest success. It also
-// returns the oldest of these runs, or nil. node is as in LongestSuccess. It reads only the file, and at most maxStreak records.
-func (a *Archive) FailuresBefore(job, node string, from, to time.Time) (count int, oldest *history.Run) {
-	if !a.hasFile() || a.stalled() {
-		return 0, nil
-	}
-	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, From: from, To: to}
-	q.Status = []string{string(history.Success), string(history.Failure), string(history.Lost)}
-	a.prepare(&q)
-	_ = a.file.view(func(t *txn) error {
-		var last hit
-		for h := range t.scan(&q, q.end()) {
-			if h.status == string(history.Success) || count == maxStreak {
-				break
-			}
-			count, last = count+1, h
-		}
-		if count > 0 {
-			r, _ := t.load(last.number()) // The run is nil after an error.
-			oldest = r.Run
-		}
-		return nil
-	})
-	return count, oldest
-}
-
 // LongestSuccess returns the duration of the longest successful run of a job since an instant. node is "" for a shared job.
 // It reads only the file, and returns 0 if that fails.
 func (a *Archive) LongestSuccess(job, node string, from time.Time) (longest time.Duration) {

@@ -34,8 +34,8 @@ func (a *Archive) Split(kinds ...string) (map[Source]Subset, error) {
 
 // SplitJobs is like Split for the records with some job names, which must be sorted. nil selects all names.
 func (a *Archive) SplitJobs(jobs []string, kinds ...string) (map[Source]Subset, error) {
-	subsets := make(map[Source]Subset)
 	if !a.hasFile() {
+		subsets := make(map[Source]Subset)
 		isSelected := func(r history.Record) bool {
 			_, found := slices.BinarySearch(jobs, r.Job())
 			return (found || jobs == nil) && slices.Contains(kinds, seriesOf(r).Kind) && !a.isDuplicate(r)
@@ -47,11 +47,25 @@ func (a *Archive) SplitJobs(jobs []string, kinds ...string) (map[Source]Subset, 
 		}
 		return subsets, nil
 	}
-	prefixes := []string{ofJob}
+	return splitFile(a.read, jobs, kinds)
+}
+
+// SplitStored is like SplitJobs, but it does not wait for the disk, and may lack the newest records. ok is false if the file
+// cannot be read.
+func (a *Archive) SplitStored(jobs []string, kinds ...string) (subsets map[Source]Subset, ok bool) {
+	if !a.hasFile() || a.stalled() {
+		return nil, false
+	}
+	subsets, err := splitFile(a.file.view, jobs, kinds)
+	return subsets, err == nil
+}
+
+func splitFile(read func(func(*txn) error) error, jobs, kinds []string) (map[Source]Subset, error) {
+	subsets, prefixes := make(map[Source]Subset), []string{ofJob}
 	if jobs != nil {
 		prefixes = lists.Map(jobs, func(job string) string { return ofJob + job + "\x00" })
 	}
-	return subsets, a.read(func(t *txn) error {
+	return subsets, read(func(t *txn) error {
 		for _, prefix := range prefixes {
 			for key, id := range t.from(bucketSeries, []byte(prefix), nil) {
 				if s := parseSeries(key); slices.Contains(kinds, s.Kind) {

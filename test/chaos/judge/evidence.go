@@ -26,6 +26,8 @@ type Evidence struct {
 	Backfilled []Run `json:",omitempty"`
 	// Repaired has the runs of RepairedJob, which is not among the Jobs, by start time.
 	Repaired []Run `json:",omitempty"`
+	// Standings has what the nodes say about the firings of RepairedJob in the end, by Unix time.
+	Standings map[int64]NodeStanding `json:",omitempty"`
 	// Executions are those of ScriptedJob, and Stamps has the stamp of each applied version.
 	Executions []Execution      `json:",omitempty"`
 	Stamps     map[int64]string `json:",omitempty"`

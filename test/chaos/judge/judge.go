@@ -115,6 +115,7 @@ var rules = []rule{
 
 	{"repaired-twice", Safety, false, repairedTwice},
 	{"unrepaired-firing", Progress, true, unrepairedFiring},
+	{"wrong-standing", Safety, true, wrongStanding},
 
 	{"false-report", Safety, false, falseReport},
 	{"repeated-report", Safety, false, repeatedReport},

@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // RepairedJob is the Leader job whose runs are in Evidence.Repaired. It fails while a file exists, and the checker keeps
@@ -11,6 +13,28 @@ const RepairedJob = "invoice"
 
 // RepairedPeriod is the interval at which RepairedJob is due.
 const RepairedPeriod = 4 * time.Second
+
+// IsDismissed reports whether the checker tries to dismiss a firing of RepairedJob before it repairs that firing.
+func IsDismissed(firing time.Time) bool { return firing.Unix()%int64(5*RepairedPeriod.Seconds()) == 0 }
+
+// NodeStanding is the api.Standing.Standing of a firing, according to a node.
+type NodeStanding struct{ Node, Standing string }
+
+// RepairedFirings returns the firings of RepairedJob that are judged.
+func (e *Evidence) RepairedFirings() (firings []time.Time) {
+	for firing := e.From.Truncate(RepairedPeriod).Add(RepairedPeriod); !firing.After(e.To); firing = firing.Add(RepairedPeriod) {
+		firings = append(firings, firing)
+	}
+	return firings
+}
+
+func (e *Evidence) hasRepairedSuccess(firing time.Time) bool {
+	return slices.ContainsFunc(e.Repaired, func(r Run) bool { return r.Firing.Equal(firing) && r.succeeded() })
+}
+
+func (e *Evidence) showsDismissal(firing time.Time) bool {
+	return IsDismissed(firing) && e.Standings[firing.Unix()].Standing == api.StandingNotNeeded
+}
 
 // repairedTwice checks that a firing starts again only after its previous run has failed. With -lost, it may also start
 // again if a fault has hit the node of that run.
@@ -33,16 +57,33 @@ func repairedTwice(e *Evidence) Verdict {
 	return v
 }
 
-// unrepairedFiring checks that each firing succeeds in the end.
+// unrepairedFiring checks that each firing succeeds in the end, unless it was dismissed.
 func unrepairedFiring(e *Evidence) Verdict {
 	var v Verdict
 	if len(e.Repaired) == 0 {
 		return v
 	}
-	for firing := e.From.Truncate(RepairedPeriod).Add(RepairedPeriod); !firing.After(e.To); firing = firing.Add(RepairedPeriod) {
+	for _, firing := range e.RepairedFirings() {
 		v.Cases++
-		if !slices.ContainsFunc(e.Repaired, func(r Run) bool { return r.Firing.Equal(firing) && r.succeeded() }) {
+		if !e.hasRepairedSuccess(firing) && !e.showsDismissal(firing) {
 			v.add(RepairedJob, firing, "", firing, "has not succeeded, despite the repairs")
+		}
+	}
+	return v
+}
+
+// wrongStanding compares the ledger with what the job has written. A firing is done exactly if it has succeeded, except that a
+// success whose record was lost may have been dismissed.
+func wrongStanding(e *Evidence) Verdict {
+	var v Verdict
+	for _, firing := range e.RepairedFirings() {
+		said, wasAsked := e.Standings[firing.Unix()]
+		if !wasAsked {
+			continue
+		}
+		v.Cases++
+		if hasSucceeded := e.hasRepairedSuccess(firing); hasSucceeded != (said.Standing == api.StandingDone) && !e.showsDismissal(firing) {
+			v.add(RepairedJob, firing, said.Node, firing, "has the standing %q, although its success is %t", said.Standing, hasSucceeded)
 		}
 	}
 	return v

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // repairs lets all firings of the repaired job succeed, except that the firing of second 60 has runs with the given exit
@@ -36,5 +38,23 @@ func TestRulesAboutRepairs(t *testing.T) {
 	} {
 		findings := append(repairedTwice(&c.world.Evidence).Findings, unrepairedFiring(&c.world.Evidence).Findings...)
 		assert.Equal(t, c.passes, findings == nil, "whether the rules accept %s", name)
+	}
+}
+
+func TestRuleAboutStandings(t *testing.T) {
+	for _, c := range []struct {
+		exits    []int
+		standing string
+		passes   bool
+	}{
+		{[]int{1, 0}, api.StandingDone, true},
+		{[]int{1}, api.StandingUndone, true},
+		{[]int{1}, api.StandingDone, false},
+		{[]int{1, 0}, api.StandingUnknown, false},
+		{[]int{0}, "", false},
+	} {
+		w := healthy().repairs(c.exits...)
+		w.Standings = map[int64]NodeStanding{at(60).Unix(): {"a", c.standing}}
+		assert.Equal(t, c.passes, wrongStanding(&w.Evidence).Findings == nil, "whether the rule accepts %q after the exit codes %v", c.standing, c.exits)
 	}
 }

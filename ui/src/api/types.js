@@ -184,6 +184,7 @@
  * @property {Array<RepairWork>} work
  * @property {Array<Dismissal>} [dismissals]
  * @property {boolean} [dismissed]
+ * @property {boolean} [latest]
  * @property {Array<AuditPeriod>} [gaps]
  * @property {Array<string>} [notes]
  */
@@ -192,8 +193,9 @@
  * @typedef {object} RepairWork
  * @property {string} job
  * @property {string} [host]
- * @property {"ready"|"needs-lost"|"needs-paused"|"needs-host"|"needs-user"|"needs-access"|"no-records"|"in-progress"|"repeating"|"approval"|"cancelled"|"rejected"|"paused"|"disabled"|"unscheduled"|"manual"} state
+ * @property {"ready"|"needs-lost"|"needs-paused"|"needs-host"|"needs-user"|"needs-access"|"no-records"|"in-progress"|"repeating"|"approval"|"cancelled"|"rejected"|"paused"|"disabled"|"unscheduled"|"manual"|"earlier"} state
  * @property {string} action
+ * @property {string} [reason]
  * @property {Array<string>} [steps]
  * @property {number} count
  * @property {boolean} [more]
@@ -201,6 +203,20 @@
  * @property {InstantOrNull} last
  * @property {boolean} [dismissible]
  * @property {Array<RepairFiring>} [firings]
+ */
+
+/** @typedef {"pending"|"done"|"undone"|"unknown"|"not-needed"} StandingName */
+
+/**
+ * @typedef {object} Standing
+ * @property {Instant} first
+ * @property {Instant} last
+ * @property {number} count
+ * @property {StandingName} standing
+ * @property {string} [reason]
+ * @property {boolean} [problem]
+ * @property {string} [run_id]
+ * @property {Dismissal} [dismissal]
  */
 
 /**
@@ -809,6 +825,7 @@
  * @property {JobHealth} [health]
  * @property {Instant} [records_from]
  * @property {Record<string, string>} [placements]
+ * @property {Array<Standing>} [standings]
  * @property {Array<Dismissal>} [dismissals]
  * @property {{version: number, time: Instant, changed: Array<string>, key?: string, signer?: string, note?: string}} [fails_since]
  * @property {{action: string, code: string, reason: string, owner: StringOrNull}} [now]
@@ -1041,6 +1058,8 @@
  * @property {Instant} [until]
  * @property {number} [failures]
  * @property {Instant} [since]
+ * @property {Undone} [undone]
+ * @property {Remedy} [remedy]
  * @property {Rerun} [rerun]
  * @property {string} [blocked_by]
  * @property {boolean} [silenced]
@@ -1054,6 +1073,29 @@
  * @property {string} [error_line]
  * @property {string} [group]
  * @property {Array<string>} [blocks]
+ */
+
+/**
+ * @typedef {object} Undone
+ * @property {Instant} first
+ * @property {Instant} last
+ * @property {number} count
+ * @property {boolean} [in_doubt]
+ */
+
+/**
+ * @typedef {object} Remedy
+ * @property {"repair"|"dismiss"|"run"|"chain run"|"chain retry"|"chain approve"|"cancel"|"resume"|"reload"|"why"|"chain show"|"job history"|"job logs"} action
+ * @property {string} [job]
+ * @property {string} [node]
+ * @property {Instant} [at]
+ * @property {Instant} [from]
+ * @property {Instant} [to]
+ * @property {boolean} [again]
+ * @property {boolean} [lost]
+ * @property {Array<string>} [steps]
+ * @property {Array<string>} [set]
+ * @property {string} [run_id]
  */
 
 /**
@@ -1104,6 +1146,8 @@
  * @property {boolean} [approval]
  * @property {boolean} [all_done]
  * @property {string} [fingerprint]
+ * @property {StandingName} [standing]
+ * @property {boolean} [stopped]
  * @property {boolean} [needs_approval]
  * @property {Array<Instant>} [awaiting]
  * @property {string} [node]

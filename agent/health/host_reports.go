@@ -1,0 +1,81 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
+)
+
+// A host that decides its own firings reports what its own ledger says. On other nodes, the records of many hosts can push
+// that host's records out of the recent history.
+
+// addReports adds the problems that hosts have reported, unless this node has the records or knows of a later success.
+func (e *evaluator) addReports() {
+	for i := range e.Placement.Places {
+		p := &e.Placement.Places[i]
+		e.addReportedFailure(p)
+		e.addReportedMiss(p)
+		isKnown := slices.ContainsFunc(e.results.Backlogs, func(b Backlog) bool { return b.Node == p.Name })
+		if u := p.Undone; u != nil && !isKnown {
+			work := workOf(u.First.Time, u.Last.Time, u.InDoubt)
+			work.Open.Firings = u.Count
+			e.results.Backlogs = append(e.results.Backlogs, Backlog{p.Name, work})
+		}
+	}
+}
+
+// hasSucceededSince reports whether a host has a success after an instant, other than for a past firing.
+func (e *evaluator) hasSucceededSince(host string, at time.Time) bool {
+	return slices.ContainsFunc(e.Runs, func(run *history.Run) bool {
+		return run.Node == host && succeeded(run) && !run.IsBackfill() && run.FinishedAt.After(at)
+	})
+}
+
+func (e *evaluator) addReportedFailure(p *Place) {
+	run := p.Failed
+	if run == nil {
+		return
+	}
+	if i := slices.IndexFunc(e.results.Failures, func(f Failure) bool { return f.Node == p.Name }); i >= 0 {
+		if f := &e.results.Failures[i]; f.ID == run.ID {
+			f.IsAgain = f.IsAgain || p.FailedAgain
+			f.Open.First = timing.Earlier(f.Open.First, cmp.Or(p.FailedSince.Time, f.Open.First))
+		}
+		return
+	}
+	hasRecord := slices.ContainsFunc(newestRuns(e.Runs), func(known *history.Run) bool { return known.ID == run.ID })
+	switch {
+	case e.dismissalsOn(p.Name).Find(run.Firing.Time, run.FinishedAt.Time) != nil:
+		e.results.Dismissed = append(e.results.Dismissed, p.Name)
+	case !hasRecord && !e.hasSucceededSince(p.Name, run.FinishedAt.Time):
+		f := Failure{Run: *run, IsAgain: p.FailedAgain}
+		f.Work = workOf(p.FailedSince.Time, cmp.Or(run.Firing, run.FinishedAt).Time, run.Outcome == api.OutcomeLost)
+		f.Work.Firing, f.HasRun = run.Firing.Time, true
+		if v := run.Values; v != nil {
+			f.Remedy = ledger.RemedyOfValues(&history.RunValues{Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing})
+		}
+		e.results.Failures = append(e.results.Failures, f)
+	}
+}
+
+func (e *evaluator) addReportedMiss(p *Place) {
+	m := p.Missed
+	if m == nil || slices.ContainsFunc(e.results.Misses, func(known Miss) bool { return known.Node == p.Name }) {
+		return
+	}
+	switch {
+	case e.dismissalsOn(p.Name).Find(m.Firing.Time, m.At.Time) != nil:
+		e.results.Dismissed = append(e.results.Dismissed, p.Name)
+	case !e.hasSucceededSince(p.Name, m.Firing.Time):
+		miss := Miss{Missed: *m, Work: workOf(m.First.Time, m.Firing.Time, m.MayHaveRun || m.Code == scheduler.CodeFenced)}
+		miss.Open.Firings = max(1, m.Count)
+		miss.Drained = e.wasDrained(&history.Missed{Node: p.Name, Firing: m.Firing.Time, Code: m.Code})
+		e.results.Misses = append(e.results.Misses, miss)
+	}
+}

@@ -1,0 +1,257 @@
+package inspect
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/ledger"
+)
+
+// The recent history has about 50 records of each job. A longer outage is read from the archive once, and then kept as a
+// summary that grows with it.
+
+const (
+	// maxOutageRecords limits the records of a chain that are read to find its problems.
+	maxOutageRecords = 100_000
+	// startsEarly is how much earlier than its firing a run may have started, according to the clock of its node.
+	startsEarly = time.Minute
+	// A summary is rebuilt after summaryLife, or after pendingLife if it can change without a recent record.
+	summaryLife = time.Hour
+	pendingLife = time.Minute
+)
+
+// ledgerKinds lists the kinds of the records that a ledger needs; see archive.Query.Kind.
+var ledgerKinds = []string{"", history.SkipKind, history.DismissalKind, history.HostDismissalKind}
+
+// outage summarizes the ledger of a chain for the firings in a period. It is never changed.
+type outage struct {
+	from, cut time.Time        // cut is exclusive
+	entries   [][]ledger.Entry // for each job
+	// known has the recent records that could have changed the entries when they were made.
+	known   map[recordID]bool
+	basis   outageBasis
+	expires time.Time // by the monotonic clock
+}
+
+// outageBasis has the other facts that an outage depends on.
+type outageBasis struct {
+	loaded        time.Time
+	jobs          int
+	mark          time.Time // set only if the outage has a problem
+	hasMark       bool
+	isInRetention bool // all records since the beginning of the outage still exist
+}
+
+// outageCache is safe for concurrent use.
+type outageCache struct {
+	mu    sync.Mutex
+	byKey map[chainKey]*outage
+	swept time.Time
+}
+
+func (c *outageCache) get(key chainKey) *outage {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byKey[key]
+}
+
+func (c *outageCache) drop(key chainKey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.byKey, key)
+}
+
+func (c *outageCache) put(key chainKey, o *outage) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byKey == nil {
+		c.byKey = make(map[chainKey]*outage)
+	}
+	if time.Since(c.swept) > summaryLife {
+		c.swept = time.Now()
+		maps.DeleteFunc(c.byKey, func(_ chainKey, old *outage) bool { return old.expires.Before(c.swept) })
+	}
+	c.byKey[key] = o
+}
+
+// withArchive returns the ledger of a chain whose problems reach back beyond its recent records, or nil if the archive cannot
+// be read.
+func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon time.Time) *chainLedger {
+	o := s.outages.get(src.key())
+	if o != nil && !s.isCurrent(o, recent) {
+		o = nil
+	}
+	if o == nil || o.cut.Before(horizon) {
+		// The newer half of the recent records stays outside, so that the summary lasts for a while.
+		if o = s.summarize(src, recent, o, horizon.Add(s.now.Sub(horizon)/2).Truncate(time.Second).Add(time.Second)); o == nil {
+			return nil
+		}
+		s.outages.put(src.key(), o)
+	}
+	c := recent.Clone()
+	c.Period.First = o.cut
+	for i, j := range c.Jobs {
+		j.Earlier = o.entries[i]
+	}
+	return &chainLedger{ledger.Read(c), o.from}
+}
+
+func (s *snapshot) isCurrent(o *outage, recent *ledger.Chain) bool {
+	for id := range affecting(recent, o.cut) {
+		if !o.known[id] {
+			return false
+		}
+	}
+	return time.Now().Before(o.expires) && o.basis == s.basisOf(o, recent)
+}
+
+func (s *snapshot) basisOf(o *outage, c *ledger.Chain) outageBasis {
+	basis := outageBasis{loaded: s.cfg.Loaded().At, jobs: len(c.Jobs), hasMark: !c.Mark.IsZero(), isInRetention: c.CompleteAfter.Before(o.from)}
+	if o.has(func(e ledger.Entry) bool { return e.IsProblem && e.LaterSuccess != nil }) {
+		basis.mark = c.Mark
+	}
+	return basis
+}
+
+func (o *outage) has(matches func(ledger.Entry) bool) bool {
+	return slices.ContainsFunc(o.entries, func(entries []ledger.Entry) bool { return slices.ContainsFunc(entries, matches) })
+}
+
+// summarize returns the outage up to a cut, or nil. It extends an earlier outage, unless that is nil.
+func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *outage, cut time.Time) *outage {
+	o, c := &outage{cut: cut, known: make(map[recordID]bool), expires: time.Now().Add(summaryLife)}, recent.Clone()
+	reach := func() time.Time { return ledger.Read(c).Reach() }
+	if earlier != nil {
+		reach = func() time.Time { return earlier.cut }
+	}
+	from, ok := s.addArchived(src, c, reach)
+	if !ok {
+		return nil
+	}
+	o.from, c.Period = from, history.Span{First: from, Last: cut.Add(-time.Nanosecond)}
+	if earlier != nil {
+		o.from, o.expires = earlier.from, earlier.expires
+		for i, j := range c.Jobs {
+			j.Earlier = earlier.entries[i]
+		}
+	}
+
+	l := ledger.Read(c)
+	for _, j := range c.Jobs {
+		o.entries = append(o.entries, l.Summary(j.Name))
+	}
+	for id := range affecting(recent, cut) {
+		o.known[id] = true
+	}
+	if s.coverage().CatchingUp || o.has(func(e ledger.Entry) bool { return e.GoesOn() }) {
+		o.expires = timing.Earlier(o.expires, time.Now().Add(pendingLife))
+	}
+	o.basis = s.basisOf(o, recent)
+	return o
+}
+
+// recordID identifies a record, and differs when a run has ended.
+type recordID struct {
+	job, id string
+	at      int64
+}
+
+// affecting yields the records of a chain that can change what has become of the firings before a cut, other than by a later
+// scheduled success.
+func affecting(c *ledger.Chain, cut time.Time) iter.Seq[recordID] {
+	var ids []recordID
+	for _, j := range c.Jobs {
+		add := func(isAffecting bool, id string, at time.Time) {
+			if isAffecting {
+				ids = append(ids, recordID{j.Name, id, at.UnixMilli()})
+			}
+		}
+		for _, run := range j.Runs {
+			isLaterFailure := run.Firing.IsZero() && run.Outcome != history.Success && !ledger.Began(run).Before(cut)
+			add(run.Firing.Before(cut) && !isLaterFailure, run.ID, run.FinishedAt)
+		}
+		for _, m := range j.Misses {
+			add(m.Oldest().Before(cut), "miss "+m.Code, m.Firing)
+		}
+		for _, skip := range j.Skips {
+			add(skip.Firing.Before(cut) || !skip.First.IsZero() && skip.First.Before(cut), "skip "+skip.RepeatedAt.String(), skip.Firing)
+		}
+		for _, d := range j.Dismissals {
+			add(true, "dismissal", d.At)
+		}
+	}
+	return slices.Values(ids)
+}
+
+// addArchived adds the archived records of a chain to its recent records, back to the firing that reach returns. It calls reach
+// again from time to time. It returns the oldest firing that has all its records, and does not wait for the disk.
+func (s *snapshot) addArchived(src chainSource, c *ledger.Chain, reach func() time.Time) (from time.Time, ok bool) {
+	var names []string
+	isRecent := make(map[string]bool)
+	for i, status := range src.members {
+		names = append(names, s.namesOf(status)...)
+		for _, run := range c.Jobs[i].Runs {
+			isRecent[run.ID] = run.Outcome != ""
+		}
+	}
+	subsets, ok := s.cfg.Archive.SplitStored(sortedSet(names), ledgerKinds...)
+	var all archive.Subset
+	for source, subset := range subsets {
+		if src.host == "" || source.Node == src.host {
+			all.Add(subset)
+		}
+	}
+
+	from, count, nextReach := reach(), 0, 64
+	for record, err := range s.cfg.Archive.Read(all, time.Time{}, time.Time{}) {
+		if err != nil {
+			return from, false
+		}
+		complete := record.Time().Add(startsEarly) // All records of the later firings have been read.
+		if count++; count == nextReach || complete.Before(from) {
+			from, nextReach = reach(), 2*count
+		}
+		if complete.Before(from) || count > maxOutageRecords {
+			return timing.Later(from, complete), true
+		}
+		for i, status := range src.members {
+			if (record.Run == nil || !isRecent[record.Run.ID]) && s.belongsTo(record, src, status) {
+				c.Jobs[i].Add(record)
+			}
+		}
+	}
+	return reach(), ok
+}
+
+// belongsTo reports whether a record of a source's host is about one of its jobs.
+func (s *snapshot) belongsTo(record history.Record, src chainSource, job *scheduler.JobStatus) bool {
+	name := job.Job.Name
+	if n := record.Annotation; n != nil && n.Kind != history.SkipKind && (n.Kind == history.HostDismissalKind) != s.perHost(job.Job) {
+		return false
+	}
+	if !s.runs.alone && record.IsOfHostJob() != job.Job.Local && src.host != s.runs.Node {
+		return false
+	}
+	if job.Host != "" || job.Job.Entry != nil || job.Job.Crontab != nil {
+		return slices.Contains(job.AllNames(name), record.Job()) && job.Has(name, record)
+	}
+	return s.cfg.History.JobOf(record) == name
+}
+
+// roundAt returns what has become of one firing of a chain, however old it is.
+func (s *snapshot) roundAt(src chainSource, firing time.Time) ledger.Round {
+	horizon := s.horizonOf(src)
+	c := s.recentChain(src, horizon)
+	if firing.Before(horizon) {
+		s.addArchived(src, c, func() time.Time { return firing })
+	}
+	c.Period = history.Span{First: firing, Last: firing}
+	return ledger.Read(c).At(firing)
+}

@@ -1,0 +1,143 @@
+package ledger
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// The first job's onMissed says whether each firing of a chain counts:
+//
+//	run-all    only its own success or a dismissal ends the problem of a firing
+//	skip       a later scheduled success ends the problem too, and so does a manual run of a job without steps
+//	run-once   any later success makes the firing unnecessary
+
+const madeGoodText = "a later run has succeeded, and only the newest firing matters"
+
+// success is a successful run that can overtake earlier firings.
+type success struct {
+	*history.Run
+	at time.Time // its firing, or the start of a run without a firing
+}
+
+// findSuccesses lists the successes of a job in its index. A run that is dated in the future says nothing about the present.
+func (c *Chain) findSuccesses(j *Job) {
+	for _, run := range j.Runs {
+		isDecision := j.Approval && run.Outcome == history.Cancelled
+		if run.Outcome != history.Success && !isDecision || wallclock.InFuture(run.FinishedAt, c.Now) {
+			continue
+		}
+		j.anySuccesses = append(j.anySuccesses, success{run, Began(run)})
+		switch {
+		case run.Firing.IsZero():
+			j.successes, j.plainRuns = append(j.successes, success{run, Began(run)}), append(j.plainRuns, run)
+		case run.RepeatedAt.IsZero() && !run.Backfill:
+			j.successes = append(j.successes, success{run, run.Firing})
+		case c.Jobs[0].OnlyNewestFiringMatters() && j.isOwn(run), c.isInNewRound(run):
+			j.successes = append(j.successes, success{run, run.Firing})
+		}
+	}
+	byTime := func(a, b success) int { return a.at.Compare(b.at) }
+	slices.SortFunc(j.successes, byTime)
+	slices.SortFunc(j.anySuccesses, byTime)
+	slices.SortFunc(j.plainRuns, func(a, b *history.Run) int { return a.StartedAt.Compare(b.StartedAt) })
+}
+
+func (j *Job) isOwn(run *history.Run) bool {
+	own, _ := j.splitTrials(j.runs[key(run.Firing)], nil)
+	return slices.Contains(own, run)
+}
+
+// isInNewRound reports whether a run belongs to the first pass of a round that a user has begun. Such a round takes the place of
+// the earlier rounds, as a scheduled round does.
+func (c *Chain) isInNewRound(run *history.Run) bool {
+	if run.IsForPastFiring(len(c.Jobs) > 1) || c.schedule().has(run.Firing) {
+		return false
+	}
+	isOfEarlierPass := func(other *history.Run) bool {
+		return other.Outcome != history.Success && other.RepeatedAt.Before(run.RepeatedAt)
+	}
+	return !slices.ContainsFunc(c.Jobs, func(j *Job) bool { return slices.ContainsFunc(j.runs[key(run.Firing)], isOfEarlierPass) })
+}
+
+// laterSuccess returns Entry.LaterSuccess.
+func (c *Chain) laterSuccess(e *Entry) *history.Run {
+	since, all := e.Since(), e.Job.successes
+	if !e.HasFiring {
+		all = e.Job.anySuccesses
+	} else if c.Jobs[0].OnlyNewestFiringMatters() {
+		since = e.Last
+	}
+	i, _ := slices.BinarySearchFunc(all, since.Add(time.Nanosecond), func(s success, at time.Time) int { return s.at.Compare(at) })
+	for _, s := range all[i:] {
+		// A manual run ends no round, because it does not start the later steps.
+		if !s.Firing.IsZero() || !e.HasFiring || len(c.Jobs) == 1 && e.Job.hasOwnValues(s.Run, e.Run) {
+			return s.Run
+		}
+	}
+	return nil
+}
+
+// judgeProblem sets Entry.IsProblem.
+func (c *Chain) judgeProblem(e *Entry) {
+	if e.GoesOn() || !e.HasFiring {
+		e.LaterSuccess = c.laterSuccess(e)
+	}
+	everyFiringCounts := e.HasFiring && !c.Mark.IsZero() && !e.Since().Before(c.Mark)
+	e.IsProblem = c.isUnwanted(e) && (e.LaterSuccess == nil || everyFiringCounts)
+}
+
+// isUnwanted reports whether a job has left its work undone by itself, and not because a person wanted that.
+func (c *Chain) isUnwanted(e *Entry) bool {
+	switch {
+	case !e.IsLeft(), c.isMisdated(e):
+		return false
+	case e.Cause == Blocked:
+		return e.IsStop
+	case e.WasCancelled():
+		return len(c.Jobs) > 1 // The cancellation has stopped a round.
+	}
+	return e.Cause != Paused && e.Cause != Unjudged
+}
+
+// isMisdated reports whether a result was recorded with a wrong clock. A firing that is not due yet can still run.
+func (c *Chain) isMisdated(e *Entry) bool {
+	if e.Run != nil {
+		return wallclock.InFuture(e.At, c.Now)
+	}
+	return e.Last.After(c.Now.Add(election.ClockSkew)) || wallclock.Misdated(e.At, c.Now)
+}
+
+// WasProblem reports whether an entry would be a problem if the job had not succeeded since.
+func (e *Entry) WasProblem() bool {
+	isOpen := e.IsLeft() || e.Why == madeGoodText
+	isIntended := e.Cause == Paused || e.Cause == Unjudged || e.WasCancelled()
+	return isOpen && !isIntended && !e.IsProblem && e.LaterSuccess != nil
+}
+
+// Results returns the runs of a job that were its latest result when they ended. That is the result of its newest firing, or of a
+// later run without a firing. It leaves out the runs for older firings, and the trials. The runs must be in the order of their ends.
+func Results(job *jobspec.Job, runs []*history.Run) []*history.Run {
+	if !slices.ContainsFunc(runs, (*history.Run).IsBackfill) {
+		return runs
+	}
+	j := &Job{Job: job, Runs: runs, runs: make(map[int64][]*history.Run)}
+	j.indexRuns()
+	var newest time.Time
+	return slices.DeleteFunc(slices.Clone(runs), func(run *history.Run) bool {
+		at := cmp.Or(run.Firing, Began(run))
+		if run.IsBackfill() && (at.Before(newest) || !j.isOwn(run)) {
+			return true
+		}
+		if run.Outcome == history.Success || !run.Firing.IsZero() { // A failed manual run does not outdate the repair of a firing.
+			newest = timing.Later(newest, at)
+		}
+		return false
+	})
+}

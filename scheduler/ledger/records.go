@@ -1,0 +1,243 @@
+package ledger
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
+)
+
+// Chain is what a node knows about a chain. If each host has its own firings, it covers one host.
+type Chain struct {
+	Jobs []*Job // in the order of their dependencies
+	// Period limits the firings that get an entry. A zero time is no limit. The records must also include the later
+	// attempts, dismissals and successes.
+	Period history.Span
+	Now    time.Time
+	// CompleteAfter is the time up to which the record of a success may be missing.
+	CompleteAfter time.Time
+	// IsOfHost is set if each host of a cluster has its own firings.
+	IsOfHost bool
+	// Mark is set if every firing counts, because of onMissed: run-all. From that time on, a later success does not end the
+	// problem of an undone firing.
+	Mark time.Time
+}
+
+// Job is one job of a Chain, with its records in any order.
+type Job struct {
+	*jobspec.Job
+	IsRemote bool // The job belongs to a different host, so its definition lacks the parameters.
+
+	Runs       []*history.Run // including those in progress
+	Misses     []*history.Missed
+	Skips      []outcome.Skip
+	Dismissals history.Dismissals
+	// Unaccounted lists firings that were due and have no record. Unjudged lists those whose records may be elsewhere.
+	Unaccounted, Unjudged []history.Span
+	// Earlier stands for the firings before the period of the chain; see Ledger.Summary.
+	Earlier []Entry
+
+	Progress *Progress   // nil if the node does not follow the state of the chain
+	Awaiting []time.Time // the rounds that wait for the job's approval
+
+	index
+}
+
+// Progress is what the state of a chain says about a job.
+type Progress struct {
+	Shared  bool           // The state is in the cluster's store.
+	Open    []time.Time    // the rounds in which the job has not ended
+	Pending []history.Span // These firings are not decided, or their records may not be written yet.
+}
+
+// RecordsSettle is how long a node that has caught up with the cluster may still lack the record of a start.
+const RecordsSettle = time.Minute
+
+// Add adds a run, a miss, a skip or a dismissal.
+func (j *Job) Add(r history.Record) {
+	switch {
+	case r.Run != nil:
+		j.Runs = append(j.Runs, r.Run)
+	case r.Missed != nil:
+		j.Misses = append(j.Misses, r.Missed)
+	case r.Annotation.Kind == history.SkipKind:
+		j.Skips = append(j.Skips, outcome.ReadSkips(r.Node(), []history.Annotation{*r.Annotation})...)
+	default:
+		j.Dismissals = append(j.Dismissals, history.ReadDismissals([]history.Annotation{*r.Annotation})...)
+	}
+}
+
+// index finds the records of a job by their firing.
+type index struct {
+	before []int // the positions of the jobs that the job follows
+
+	runs       map[int64][]*history.Run // oldest attempt first
+	misses     map[int64]*history.Missed
+	missRanges []*history.Missed // the records about several firings
+	skips      map[int64][]outcome.Skip
+	skipRanges []outcome.Skip
+	byStart    []*history.Run // all runs that may have started; nil unless a run is lost
+
+	successes    []success      // the successes that can overtake earlier firings, oldest first
+	anySuccesses []success      // all successes, by their starts
+	plainRuns    []*history.Run // the successes without a firing, oldest first
+}
+
+func key(firing time.Time) int64 { return firing.UnixMilli() }
+
+// buildIndex indexes the records of all jobs. It ignores the names in "after" that are not among the earlier jobs, which
+// another host could publish.
+func (c *Chain) buildIndex() {
+	position := make(map[string]int, len(c.Jobs))
+	for i, j := range c.Jobs {
+		j.index = index{runs: make(map[int64][]*history.Run, len(j.Runs))}
+		for _, name := range j.After {
+			if k, isKnown := position[name]; isKnown {
+				j.before = append(j.before, k)
+			}
+		}
+		position[j.Name] = i
+		j.indexRuns()
+		j.indexMisses()
+		j.indexSkips()
+	}
+	for _, j := range c.Jobs {
+		c.findSuccesses(j)
+	}
+}
+
+func (j *Job) indexRuns() {
+	for _, run := range j.Runs {
+		if !run.Firing.IsZero() && !isRefusedStart(run) {
+			j.runs[key(run.Firing)] = append(j.runs[key(run.Firing)], run)
+		}
+	}
+	for _, runs := range j.runs {
+		slices.SortFunc(runs, compareRecords)
+	}
+	if slices.ContainsFunc(j.Runs, func(run *history.Run) bool { return run.Outcome == history.Lost }) {
+		j.byStart = slices.DeleteFunc(slices.Clone(j.Runs), func(run *history.Run) bool {
+			return run.StartedAt.IsZero() && run.Outcome == history.Cancelled
+		})
+		slices.SortFunc(j.byStart, func(a, b *history.Run) int { return Began(a).Compare(Began(b)) })
+	}
+}
+
+func (j *Job) indexMisses() {
+	j.misses = make(map[int64]*history.Missed)
+	for _, m := range j.Misses {
+		switch known := j.misses[key(m.Firing)]; {
+		case m.Manual, m.Firing.IsZero():
+		case !m.Oldest().Equal(m.Firing):
+			j.missRanges = append(j.missRanges, m)
+		case known == nil || m.At.After(known.At):
+			j.misses[key(m.Firing)] = m
+		}
+	}
+}
+
+func (j *Job) indexSkips() {
+	j.skips = make(map[int64][]outcome.Skip)
+	for _, s := range j.Skips {
+		if s.First.IsZero() {
+			j.skips[key(s.Firing)] = append(j.skips[key(s.Firing)], s)
+		} else {
+			j.skipRanges = append(j.skipRanges, s)
+		}
+	}
+}
+
+// Began returns when a run began. For a run without a known start, it returns when the run was due or requested.
+func Began(run *history.Run) time.Time {
+	return cmp.Or(run.StartedAt, timing.Later(run.Firing, run.RepeatedAt), run.FinishedAt)
+}
+
+// compareRecords orders the runs of a firing. Of two records of one attempt, a success outweighs any other result.
+func compareRecords(a, b *history.Run) int {
+	if a.ID == b.ID || a.Outcome == history.Success || b.Outcome == history.Success {
+		return cmp.Or(a.AttemptID().Compare(b.AttemptID()), cmp.Compare(weight(a.Outcome), weight(b.Outcome)))
+	}
+	return history.CompareAttempts(a, b)
+}
+
+func weight(o history.Outcome) int {
+	switch o {
+	case "":
+		return -1
+	case history.Success:
+		return 1
+	default:
+		return 0
+	}
+}
+
+// isRefusedStart reports whether a record is about a manual start that was never granted. It says nothing about its firing.
+func isRefusedStart(run *history.Run) bool {
+	isManual := run.Trigger == string(outcome.TriggerManual) && run.RepeatedAt.IsZero()
+	return isManual && run.Outcome == history.Cancelled && run.StartedAt.IsZero() && run.Code != history.Requested
+}
+
+// missOf returns the record that the job has missed a firing, or nil. A record that loses work takes precedence.
+func (j *Job) missOf(firing time.Time) *history.Missed {
+	found := j.misses[key(firing)]
+	for _, m := range j.missRanges {
+		if (found == nil || outcome.LosesNoWork(found.Code)) && contains(history.Span{First: m.First, Last: m.Firing}, firing) {
+			found = m
+		}
+	}
+	return found
+}
+
+// skipsOf yields the skips of a firing.
+func (j *Job) skipsOf(firing time.Time) iter.Seq[*outcome.Skip] {
+	return func(yield func(*outcome.Skip) bool) {
+		for _, skips := range [][]outcome.Skip{j.skips[key(firing)], j.skipRanges} {
+			for i := range skips {
+				if skips[i].Covers(firing) && !yield(&skips[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// newestSkip returns the newest skip of a firing in the repeat that began at since or later, or nil.
+func (j *Job) newestSkip(firing, since time.Time) (newest *outcome.Skip) {
+	for s := range j.skipsOf(firing) {
+		if !s.RepeatedAt.Before(since) {
+			newest, since = s, s.RepeatedAt
+		}
+	}
+	return newest
+}
+
+// isOpen reports whether the state shows that the job has not ended in a round.
+func (j *Job) isOpen(firing time.Time) bool {
+	return j.Progress != nil && slices.ContainsFunc(j.Progress.Open, firing.Equal)
+}
+
+// contains reports whether an instant is in a span. A zero end is no limit.
+func contains(s history.Span, at time.Time) bool {
+	return !at.Before(s.First) && (s.Last.IsZero() || !at.After(s.Last))
+}
+
+func anyContains(spans []history.Span, at time.Time) bool {
+	return slices.ContainsFunc(spans, func(s history.Span) bool { return contains(s, at) })
+}
+
+// Clone returns a copy of a chain to which records can be added.
+func (c *Chain) Clone() *Chain {
+	clone := *c
+	clone.Jobs = make([]*Job, len(c.Jobs))
+	for i, j := range c.Jobs {
+		k := *j
+		k.Runs, k.Misses, k.Skips, k.Dismissals = slices.Clip(j.Runs), slices.Clip(j.Misses), slices.Clip(j.Skips), slices.Clip(j.Dismissals)
+		clone.Jobs[i] = &k
+	}
+	return &clone
+}

@@ -1,0 +1,142 @@
+package ledger
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// Action is what a person can do about an entry.
+type Action uint8
+
+// The actions.
+const (
+	// Repair runs the firing with its own values.
+	Repair Action = iota + 1
+	// Repeat is like Repair for a run that a person has cancelled. A repair leaves such a run alone.
+	Repeat
+	// Supply is like Repeat, but the person must give the values in Remedy.Missing, or repeat the jobs in Remedy.From.
+	Supply
+	// Continue starts the jobs in Remedy.From, which passes over the jobs before them.
+	Continue
+	// Approve decides an approval again.
+	Approve
+	// Reschedule means that the present schedule lacks the firing. A firing that has a run can still be repeated.
+	Reschedule
+	// Start starts the job or its chain anew, because there is no firing to repeat.
+	Start
+	// Confirm dismisses the firing, because a manual run seems to have done all its work.
+	Confirm
+)
+
+// Remedy says how to settle an entry.
+type Remedy struct {
+	Action  Action
+	From    []string // jobs of the chain
+	Missing []string // parameters
+	// NeedsCheck is set if the action could repeat work that was done, so that the person must check that first.
+	NeedsCheck bool
+	// Removed names a parameter that was set for the firing, and that the job no longer has.
+	Removed string
+}
+
+// remedyOf chooses the remedy of a job that has not done its work.
+func (c *Chain) remedyOf(e *Entry, r *Round) Remedy {
+	hasBegun := len(c.Jobs) > 1 && r.Has(func(other *Entry) bool { return other.Run != nil }) // A user may have begun the round.
+	values := e.valuesRemedy()
+	switch {
+	case e.Cause == Blocked && e.manualSuccess() == nil:
+		return c.unblock(e, r)
+	case e.Job.Approval:
+		return Remedy{Action: Approve}
+	case !hasBegun && (r.IsUnlisted || !c.schedule().has(r.First)):
+		return Remedy{Action: Reschedule}
+	case len(c.Jobs) > 1 && !e.GoesOn() && e.manualSuccess() != nil && e.Job.hasOwnValues(e.manualSuccess(), e.Run):
+		return r.continueAfter(e)
+	case e.Cause == Failed && e.Run.Outcome == history.Cancelled && e.Run.Code == history.Requested:
+		return Remedy{Action: Repeat, Missing: values.Missing}
+	}
+	return values
+}
+
+// valuesRemedy returns the remedy that the values of a failure allow.
+func (e *Entry) valuesRemedy() Remedy {
+	if e.Failure == nil {
+		return Remedy{Action: Repair}
+	}
+	v := e.Failure.RecordedValues()
+	for _, name := range slices.Sorted(maps.Keys(v.Set)) {
+		if !e.Job.IsRemote && e.Job.parameter(name) == nil {
+			return Remedy{Action: Supply, Removed: name}
+		}
+	}
+	return RemedyOfValues(v)
+}
+
+// RemedyOfValues returns the remedy for a failed run that has nothing unusual but its values.
+func RemedyOfValues(v *history.RunValues) Remedy {
+	switch {
+	case v.BadSource != "":
+		return Remedy{Action: Supply, From: []string{v.BadSource}}
+	case len(v.Unknown) > 0 || v.Missing != "":
+		return Remedy{Action: Supply, Missing: slices.Concat(v.Unknown, strings.Fields(v.Missing))}
+	}
+	return Remedy{Action: Repair}
+}
+
+// continueAfter returns the remedy for a job that has since succeeded outside of its round. The round can continue at the next
+// steps, unless that would bypass an approval or a different job, or a step needs values from the job.
+func (r *Round) continueAfter(e *Entry) Remedy {
+	var next []string
+	for i := range r.Entries {
+		step := &r.Entries[i]
+		wasInRound := step.Cause != Absent || e.Run == nil
+		if step.Standing == Done || step.Job.SwitchedOff() || !wasInRound {
+			continue
+		}
+		if slices.Contains(step.Job.Sources(), e.Job.Name) {
+			return Remedy{Action: Repair}
+		}
+		if !r.follows(step.Job, func(b *Entry) bool { return b == e }) {
+			continue
+		}
+		needsOtherJob := r.follows(step.Job, func(b *Entry) bool { return b != e && b.Standing != Done && !b.Job.SwitchedOff() })
+		if step.Job.Approval || step.Job.TriggerRule == jobspec.AllDone || needsOtherJob {
+			return Remedy{Action: Repair}
+		}
+		next = append(next, step.Job.Name)
+	}
+	if len(next) == 0 {
+		return Remedy{Action: Confirm}
+	}
+	return Remedy{Action: Continue, From: next}
+}
+
+// unblock returns the remedy for a blocked step whose earlier jobs show no failure, for example because the failed job was
+// removed. The round continues at the earliest jobs before the step that have not succeeded, or else at the step itself.
+func (c *Chain) unblock(e *Entry, r *Round) Remedy {
+	isNeeded := map[*Entry]bool{e: true}
+	var from []string
+	for i := range slices.Backward(r.Entries) {
+		step := &r.Entries[i]
+		if !isNeeded[step] {
+			continue
+		}
+		hasAllInput := !r.follows(step.Job, func(b *Entry) bool { return b.Standing != Done && b.Why != passedOverText })
+		for b := range r.before(step.Job) { // A blocked approval asks again only after a repeat of the jobs before it.
+			isNeeded[b] = isNeeded[b] || b.Standing != Done && b.Why != passedOverText || hasAllInput && step.Job.Approval
+		}
+		switch {
+		case !hasAllInput, step.Job.Approval && step.Job.IsStep():
+		case !step.Job.IsStep() && !c.schedule().has(r.First): // The values with which a user began the round are not known.
+			return Remedy{Action: Start, From: []string{step.Job.Name}}
+		default:
+			from = append(from, step.Job.Name)
+		}
+	}
+	slices.Reverse(from)
+	return Remedy{Action: Continue, From: from}
+}

@@ -1,0 +1,205 @@
+package ledger
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
+)
+
+// Round says what has become of a firing, or of consecutive firings with the same fate.
+type Round struct {
+	Firings
+	Entries []Entry // one for each job of the chain
+}
+
+// The values of Entry.Why that several rules share.
+const (
+	MayHaveRunText = "it may have run"
+	dismissedText  = "it was dismissed"
+	passedOverText = "a person has continued the round after it"
+)
+
+// roundOf combines the records of all jobs for some firings.
+func (c *Chain) roundOf(f Firings) Round {
+	r := Round{Firings: f, Entries: make([]Entry, 0, len(c.Jobs))}
+	for _, j := range c.Jobs {
+		r.Entries = append(r.Entries, c.entryOf(j, &r))
+	}
+	r.markPassedOver()
+	for i := range r.Entries {
+		e := &r.Entries[i]
+		c.decideStanding(e, &r)
+		r.findStop(e)
+		c.judgeProblem(e)
+	}
+	for i := range r.Entries {
+		if e := &r.Entries[i]; e.IsStop || e.IsProblem || e.GoesOn() && e.Failure != nil {
+			e.Remedy = c.remedyOf(e, &r)
+			e.Remedy.NeedsCheck = e.Standing == Unknown || e.IsStop && r.Doubt() != ""
+		}
+	}
+	return r
+}
+
+// before yields the entries of the jobs that a job follows.
+func (r *Round) before(j *Job) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		for _, k := range j.before {
+			if !yield(&r.Entries[k]) {
+				return
+			}
+		}
+	}
+}
+
+// follows reports whether one of the jobs that a job follows has a matching entry.
+func (r *Round) follows(j *Job, matches func(*Entry) bool) bool {
+	return slices.ContainsFunc(j.before, func(k int) bool { return matches(&r.Entries[k]) })
+}
+
+// Select returns the matching entries.
+func (r *Round) Select(matches func(*Entry) bool) (entries []*Entry) {
+	for i := range r.Entries {
+		if matches(&r.Entries[i]) {
+			entries = append(entries, &r.Entries[i])
+		}
+	}
+	return entries
+}
+
+// Has reports whether an entry matches.
+func (r *Round) Has(matches func(*Entry) bool) bool { return len(r.Select(matches)) > 0 }
+
+// Doubt says why a repair of the round could repeat work that was done, or returns "". It includes the later steps that the
+// repair would start.
+func (r *Round) Doubt() string {
+	for i := range r.Entries {
+		e := &r.Entries[i]
+		if e.Standing == Unknown && (e.IsStop || e.IsBehindStop && e.Run != nil && e.Run.Outcome == history.Lost) {
+			return e.Why
+		}
+	}
+	return ""
+}
+
+// markPassedOver implements "the steps that a person passes over with chain retry -from are not needed". A step with all_done
+// does not need the success of the jobs before it, so its repeat says nothing about them.
+func (r *Round) markPassedOver() {
+	for i := range slices.Backward(r.Entries) {
+		e := &r.Entries[i]
+		if !e.beginsRepeat && e.Why != passedOverText || e.Job.TriggerRule == jobspec.AllDone {
+			continue
+		}
+		for b := range r.before(e.Job) {
+			if b.Cause.LeavesUndone() {
+				b.Standing, b.Why = NotNeeded, passedOverText
+			}
+		}
+	}
+}
+
+// decideStanding sets the standing of an entry, given the standings of the earlier jobs.
+func (c *Chain) decideStanding(e *Entry, r *Round) {
+	switch {
+	case e.Standing != "":
+	case e.Cause == Succeeded:
+		e.Standing = Done
+	case e.Cause == Active, e.Cause == Awaiting:
+		e.Standing = Pending
+	case e.Cause == Absent:
+		e.Standing, e.Why = NotNeeded, "it is not part of this round"
+	case e.Cause == Skipped:
+		e.Standing = NotNeeded
+	case e.Cause == Blocked && !r.follows(e.Job, (*Entry).IsLeft) && r.follows(e.Job, (*Entry).GoesOn):
+		e.Standing = Pending // The jobs before it are being repeated.
+	default:
+		c.settle(e, r)
+	}
+}
+
+// settle sets the standing of a job that has not done its work.
+func (c *Chain) settle(e *Entry, r *Round) {
+	e.LaterSuccess = c.laterSuccess(e)
+	e.Dismissal = e.findDismissal(r.sample())
+	isSettled := func(b *Entry) bool {
+		return b.Standing == NotNeeded && b.Cause.LeavesUndone() && b.Why != passedOverText
+	}
+	switch {
+	case e.Dismissal != nil:
+		e.Standing, e.Why = NotNeeded, dismissedText
+	case e.LaterSuccess != nil && c.Jobs[0].OnlyNewestFiringMatters():
+		e.Standing, e.Why = NotNeeded, madeGoodText
+	case e.Cause == Blocked && !r.follows(e.Job, (*Entry).IsLeft) && r.follows(e.Job, isSettled):
+		e.Standing, e.Why = NotNeeded, "a job before it is not needed"
+	default:
+		e.Standing = Undone
+		if e.Why = c.doubt(e); e.Why != "" {
+			e.Standing = Unknown
+		}
+	}
+}
+
+func (e *Entry) findDismissal(firing time.Time) *history.Dismissal {
+	for i := range e.Job.Dismissals {
+		if d := &e.Job.Dismissals[i]; d.Covers(firing, e.At) && (e.Cause != Paused || d.Paused) {
+			return d
+		}
+	}
+	return nil
+}
+
+// doubt says why the work of an unsuccessful job may have been done, or returns "".
+func (c *Chain) doubt(e *Entry) string {
+	run, miss := e.Run, e.Miss
+	isLost := run != nil && run.Outcome != history.Failure && run.Outcome != history.Cancelled // A later version may add outcomes.
+	isInDoubt := miss != nil && (miss.Code == outcome.CodeFenced || miss.Doubt != "")
+	// The job was shared at that time, so a different host may have finished the firing.
+	wasShared := c.IsOfHost && (run != nil && run.Holder != 0 || miss != nil && miss.Once)
+	hadSucceeded := func(earlier *history.Run) bool {
+		return earlier.Outcome == history.Success && !slices.Contains(e.trials, earlier)
+	}
+	switch {
+	case isLost, isInDoubt, wasShared, e.Cause == Unaccounted, e.Cause == Unjudged:
+		return MayHaveRunText
+	case e.HasSuccessfulTrial():
+		return "a trial with other values has succeeded"
+	case run != nil && slices.ContainsFunc(e.Job.runs[key(run.Firing)], hadSucceeded):
+		return "it had succeeded before it was repeated"
+	case e.manualSuccess() != nil:
+		return "a manual run has succeeded since"
+	case !e.At.After(c.CompleteAfter):
+		return "the record of a later success may be gone"
+	}
+	return ""
+}
+
+// manualSuccess returns the job's newest success without a firing, if it began after the firing was first attempted.
+func (e *Entry) manualSuccess() *history.Run {
+	attempted := e.First
+	if runs := e.Job.runs[key(e.First)]; len(runs) > 0 && e.Job.missOf(e.First) == nil {
+		attempted = timing.Later(attempted, runs[0].StartedAt)
+	}
+	if n := len(e.Job.plainRuns); n > 0 && e.Job.plainRuns[n-1].StartedAt.After(attempted) {
+		return e.Job.plainRuns[n-1]
+	}
+	return nil
+}
+
+// findStop decides what a repair would do with a job. It begins at the jobs that are left, and starts the jobs behind them,
+// but not the steps that are done.
+func (r *Round) findStop(e *Entry) {
+	isReached := r.follows(e.Job, func(b *Entry) bool { return b.IsStop || b.IsBehindStop })
+	switch {
+	case isReached && e.Standing == Done:
+		e.IsKept = true
+	case isReached:
+		e.IsBehindStop = true
+	default:
+		e.IsStop = e.IsLeft()
+	}
+}

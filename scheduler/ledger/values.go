@@ -1,0 +1,114 @@
+package ledger
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
+)
+
+// A firing is done only when it has succeeded with its own values. Those are its defaults and the values that it has received,
+// or the values with which a person began a round that was never due. A run with other values is a trial.
+
+// OwnRuns returns the runs of a job for one firing that are not trials, oldest attempt first. wasDue says that the firing has
+// the record of a miss or of a pause.
+func OwnRuns(job *jobspec.Job, runs []*history.Run, wasDue bool) []*history.Run {
+	own, _ := (&Job{Job: job}).split(slices.SortedFunc(slices.Values(runs), compareRecords), nil, wasDue)
+	return own
+}
+
+// splitTrials divides the runs for one firing, which are in order. ofSources lists the trials of the jobs from which the job
+// receives values, because a run with such values is a trial too.
+func (j *Job) splitTrials(runs, ofSources []*history.Run) (own, trials []*history.Run) {
+	if len(runs) == 0 || runs[0].RepeatedAt.IsZero() {
+		return j.split(runs, ofSources, true)
+	}
+	wasDue := j.missOf(runs[0].Firing) != nil
+	for skip := range j.skipsOf(runs[0].Firing) {
+		wasDue = wasDue || skip.Code == outcome.CodePaused
+	}
+	return j.split(runs, ofSources, wasDue)
+}
+
+func (j *Job) split(runs, ofSources []*history.Run, wasDue bool) (own, trials []*history.Run) {
+	var earlier *history.Run
+	for _, run := range runs {
+		inSameRepeat := func(trial *history.Run) bool { return trial.RepeatedAt.Equal(run.RepeatedAt) }
+		beginsRound := earlier == nil && !j.IsStep() && !wasDue
+		isOwn := run.RepeatedAt.IsZero() || beginsRound || j.hasOwnValues(run, earlier)
+		if isOwn && !slices.ContainsFunc(ofSources, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
+			own = append(own, run)
+			if earlier == nil || run.Values != nil { // An inferred record has no values.
+				earlier = run
+			}
+		} else {
+			trials = append(trials, run)
+		}
+	}
+	return own, trials
+}
+
+// hasOwnValues reports whether each value that a user has set for a run repeats a value of the firing, or supplies a value that
+// the firing lacks. earlier is the firing's last own run, or nil.
+func (j *Job) hasOwnValues(run, earlier *history.Run) bool {
+	if run.Values == nil {
+		return true
+	}
+	before := new(history.RunValues)
+	if earlier != nil {
+		before = earlier.RecordedValues()
+	}
+	for name, value := range run.Values.Set {
+		if known, has := j.valueIn(before, name); (!has || value != known) && !j.lacksValue(before, name) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(run.Values.Unknown, func(name string) bool { return !j.lacksValue(before, name) })
+}
+
+// valueIn returns the value that a parameter had in a run.
+func (j *Job) valueIn(v *history.RunValues, name string) (value string, has bool) {
+	for _, values := range []map[string]string{v.Set, v.Received, v.Defaults} {
+		if value, has = values[name]; has {
+			return value, true
+		}
+	}
+	if p := j.parameter(name); p != nil && !p.NeedsValue() {
+		return p.Default, true
+	}
+	return "", false
+}
+
+// lacksValue reports whether the value of a parameter in a run was missing, invalid or unknown.
+func (j *Job) lacksValue(v *history.RunValues, name string) bool {
+	if v.Missing == name || v.IsUnknown(name) {
+		return true
+	}
+	p := j.parameter(name)
+	if p == nil {
+		return j.IsRemote && v.BadSource != ""
+	}
+	_, has := j.valueIn(v, name)
+	return !has || p.From != "" && p.From == v.BadSource
+}
+
+func (j *Job) parameter(name string) *jobspec.Parameter {
+	if i := slices.IndexFunc(j.Parameters, func(p jobspec.Parameter) bool { return p.Name == name }); i >= 0 {
+		return &j.Parameters[i]
+	}
+	return nil
+}
+
+// trialsOfSources returns the trials of the jobs in a round from which a job receives values.
+func (r *Round) trialsOfSources(j *Job) (trials []*history.Run) {
+	if len(j.Parameters) == 0 {
+		return nil
+	}
+	for i := range r.Entries {
+		if e := &r.Entries[i]; len(e.trials) > 0 && slices.Contains(j.Sources(), e.Job.Name) {
+			trials = append(trials, e.trials...)
+		}
+	}
+	return trials
+}

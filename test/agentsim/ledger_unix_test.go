@@ -1,0 +1,111 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+)
+
+// inLedgerPlaces plays a script on a single agent, and in the clusters in which a different node must know the answer.
+func inLedgerPlaces(t *testing.T, script func(*repairShop)) {
+	term := newTerminal(t)
+	term.pause = 100 * time.Millisecond
+	for _, where := range [][2]string{{"single", leader}, {"voter", leader}, {"lease", leader}, {"voter", localPolicy}, {"confined", everyNode}} {
+		t.Run(fmt.Sprint(where[0], "-", where[1]), func(t *testing.T) {
+			playRepairShop(t, where[0], func(s *repairShop) {
+				s.term, s.policy = term, where[1]
+				script(s)
+			})
+		})
+	}
+}
+
+func (s *repairShop) problemCodes() []string {
+	return lists.Map(s.openProblems(), func(p api.OpenProblem) string { return p.Code })
+}
+
+// The recent history has only 50 runs of a job, and the job succeeds more often than that.
+func TestUndoneFiringOfRunAllOutlastsTheRecentHistory(t *testing.T) {
+	inLedgerPlaces(t, func(s *repairShop) {
+		job := edited(scheduledJob("j", "0,10,20,30,40,50 3-14 * * * * *"), object{"onMissed": "run-all"})
+		s.define(job)
+		s.broken.Store("j", true)
+		s.sleepUntil(3*time.Minute + 5*time.Second)
+		s.broken.Clear()
+		s.sleepUntil(15 * time.Minute)
+		assert.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems after 71 successes")
+
+		s.victim.shutDown()
+		s.victim.start()
+		s.define(edited(job, object{"name": "renamed", "renamedFrom": "j"}))
+		sleep(2 * time.Minute)
+		require.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems after a restart and a rename")
+
+		before := len(s.firingsStarted())
+		s.followAllAdvice()
+		assert.Equal(s.t, []string{"renamed@3"}, s.firingsStarted()[before:], "runs that the advice has started")
+		assert.Empty(s.t, s.problemCodes(), "problems after the repair")
+	})
+}
+
+func TestLongOutageStaysAProblemUntilItsLastFiringIsSettled(t *testing.T) {
+	inLedgerPlaces(t, func(s *repairShop) {
+		s.define(scheduledJob("j", "0,10,20,30,40,50 3-22 * * * * *"))
+		s.broken.Store("j", true)
+		s.sleepUntil(24 * time.Minute)
+		s.broken.Clear()
+		require.Len(s.t, s.openProblems(), 1, "problems")
+		assert.Contains(s.t, s.openProblems()[0].Repair, "-from "+s.minute(3), "advice")
+
+		s.term.expect(s.victim, "repair j -from "+s.minute(13), 0, "Repaired 60 of 60")
+		sleep(time.Minute)
+		assert.Equal(s.t, []string{api.OutcomeFailure}, s.problemCodes(), "problems after the newer half is repaired")
+
+		s.term.expect(s.victim, "repair -latest", 0, "Dismissed the earlier firings of j")
+		sleep(time.Minute)
+		assert.Empty(s.t, s.problemCodes(), "problems after repair -latest")
+		assert.Len(s.t, s.firingsStarted(), 120+60+1, "runs")
+	})
+}
+
+func TestRecoveryNamesTheFiringsThatStayUndone(t *testing.T) {
+	inLedgerPlaces(t, func(s *repairShop) {
+		s.define(scheduledJob("j", "3-6 * * * *"))
+		s.broken.Store("j", true)
+		s.sleepUntil(5*time.Minute + 30*time.Second)
+		s.broken.Clear()
+		s.sleepUntil(9 * time.Minute)
+		sent := s.received("onProblem")
+		require.Len(s.t, sent, 2, "messages")
+		assert.Contains(s.t, sent[1].Text, "Still undone: 3 firings", "recovery")
+		assert.Contains(s.t, sent[1].Text, "yacron2 repair j -from "+s.minute(3)+" -to "+s.minute(5), "recovery")
+	})
+}
+
+func TestUndoneFiringThatRetentionDropsIsReportedOnce(t *testing.T) {
+	testutil.Costly(t)
+	playRepairShop(t, "single", func(s *repairShop) {
+		s.policy = leader
+		s.victim.write("retention.yaml", object{"history": object{"maxAge": "1h"}})
+		s.define(edited(scheduledJob("j", "* * * * *"), object{"onMissed": "run-all"}))
+		s.broken.Store("j", true)
+		s.sleepUntil(3*time.Minute + 5*time.Second)
+		s.broken.Clear()
+		s.sleepUntil(30 * time.Minute)
+		before := len(s.received("onProblem"))
+		s.sleepUntil(3 * time.Hour)
+		titles := lists.Map(s.received("onProblem")[before:], func(r report) string { return r.Title })
+		assert.Len(s.t, titles, 2, "messages after the record has expired")
+		assert.Contains(s.t, titles, "The record of an undone firing was deleted on a", "messages after the record has expired")
+		assert.Empty(s.t, s.problemCodes(), "problems")
+	})
+}
