@@ -78,7 +78,7 @@ type Condition struct {
 	Kind   string  `json:"kind"`
 	Detail string  `json:"detail"`
 	At     Instant `json:"at,omitzero"`    // when a failed run ended
-	Until  Instant `json:"until,omitzero"` // for ConditionWaiting, the deadline of the polling
+	Until  Instant `json:"until,omitzero"` // the deadline of the polling for ConditionWaiting, and of lostAfter for CodeInterrupted
 	// Command is the command line that resolves the condition. Advice is the text to show before the command,
 	// such as "Once the cause is fixed".
 	Advice  string `json:"advice"`

@@ -99,7 +99,8 @@ func (s subject) interrupted() (found []condition) {
 		f.Advice, f.Command = s.Membership.ifGone(run.Node)
 		at, willBeGivenUp := s.GivenUpAt[run.Node]
 		if willBeGivenUp {
-			f.Detail += "; the run will be given up at " + instantText(api.At(at))
+			f.Until = api.At(at)
+			f.Detail += "; the run will be given up at " + instantText(f.Until)
 			f.Advice, f.Command = "To check the node", members
 		}
 		// lostAfter may have been added to the job during the run. A node without a majority cannot

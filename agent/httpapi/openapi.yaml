@@ -2450,7 +2450,7 @@ components:
             additionalProperties: false
             properties:
               kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting]}
-              until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the deadline of the polling."}
+              until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the deadline of the polling. For the code `interrupted`, when `lostAfter` gives the run up."}
               failures: {type: integer, description: "For a failed run, how many runs have failed since the last success."}
               since: {$ref: "#/components/schemas/Instant", description: The oldest firing of these runs.}
               undone:
