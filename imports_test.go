@@ -202,7 +202,7 @@ var testsMayImport = map[string][]string{
 	"test/fleet":           {"agent", "agent/config", "api", "command", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "internal/lists", "test/lib/testcluster"},
 	"test/nettest":         {"test/lib/testcluster", "test/lib/netcluster", "api", "election"},
 	"test/simulation":      {"agent/confine", "core/...", "election", "scheduler/history", "scheduler/outcome", "internal/lists"},
-	"test/uitest":          {"test/lib/testcluster", "test/lib/browser", "api", "scheduler/history", "scheduler/schedule"},
+	"test/uitest":          {"test/lib/testcluster", "test/lib/browser", "test/lib/realstore", "api", "scheduler/history", "scheduler/schedule"},
 	"test/releases":        {"agent", "agent/config", "api", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "scheduler/run/cgroup", "test/lib/saveddata", "test/lib/simnet", "test/lib/testcluster"},
 	"test/smoke":           {"test/lib/testcluster"},
 	"test/monitoring":      {"test/lib/testcluster"},

@@ -46,7 +46,11 @@ func TestRunOfADeadHostIsGivenUp(t *testing.T) {
 	p.Expect(`/logs: status 503|status of 503.*/logs`) // The output is on the dead node.
 	p.Visit(b.API() + "/#job/backup")
 	p.See(button(jobPage, "give-up-button"))
+	p.Await("the tabs fit into one line", "one('[data-testid=tab-why]').offsetTop === one('[data-testid=tab-output]').offsetTop")
 	examine(t, p, "dead-host-job", "light")
+	fromJobMenu(p, "extra-run-button")
+	p.SeeText("dialog", "The job cannot start", "give up the run first")
+	p.ClickButton("dialog", "Close")
 	p.Tap(button(jobPage, "give-up-button"))
 	p.SeeText(giveUpDialog, "may still be running", "I have checked that yacron-a is down")
 	p.Tap(submit)

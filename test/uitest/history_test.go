@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/lib/browser"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
@@ -166,7 +168,8 @@ func TestActions(t *testing.T) {
 func TestHistoryOfNameWithStar(t *testing.T) {
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "ex*", Schedule: never, Command: "true"}, testcluster.Job{Name: "export", Schedule: never, Command: "true"})
-	command(t, n, "job", "run", "-wait", "ex*")
+	_, err := n.Client.StartRun(t.Context(), "ex*") // For the command, this name is a pattern.
+	require.NoError(t, err)
 	command(t, n, "job", "run", "-wait", "export")
 	p := openAt(t, n, "/#job/ex*/history", browser.Options{})
 	p.SeeText(".plot .totals", "1 succeeded")

@@ -2,15 +2,16 @@ package uitest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/realstore"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
@@ -93,6 +94,8 @@ func TestFirstButtonOfAPausedJob(t *testing.T) {
 	fixed.open(t)
 	p := openAt(t, n, "/#job/report", browser.Options{})
 	p.Click(button(jobPage, "repair-button"))
+	p.SeeText(repairDialog, "is not repeated", "paused")
+	p.ClickButton(repairDialog, "Start it anyway …")
 	p.SeeText(browser.TestID("rerun-dialog"), "firing of", "2024")
 	p.Click(submit)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "report", "success"))
@@ -103,7 +106,7 @@ func TestPlanOfAJobIsDismissedAsShown(t *testing.T) {
 	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: %q, command: "echo no data >&2; false"}]`, yearly))
 	failFirings(t, n, "report", 2021, 2022, 2023)
 	p := openAt(t, n, "/#job/report", browser.Options{})
-	p.SeeText(jobPlan, "Repair plan for 3 firings", "2021", "2023", "run again", "yacron2 repair report")
+	p.SeeText(jobPlan, "Repair plan for 3 firings", "2021", "2023", "run again", "yacron2 repair report -from "+firingOf(2021))
 	p.SeeText(browser.TestID("repair-commands"), "3 runs have failed since", "2021")
 	examineEverywhere(t, p, "repair-plan")
 	p.Click(button(jobPage, "repair-button"))
@@ -129,6 +132,10 @@ func TestPlanOfAJobIsDismissedAsShown(t *testing.T) {
 	p.Click(browser.TestID("tab-why"))
 	p.SeeText(browser.TestID("dismissals"), "sent by hand", "the firings from", "<b>too old")
 	examineEverywhere(t, p, "repair-dismissals")
+	p.Click(browser.TestID("tab-history"))
+	p.SeeText("job-history tbody tr:last-child", "dismissed")
+	p.Click("job-history tbody tr:last-child a")
+	p.SeeText(browser.TestID("job-dismissal"), "2021", "<b>too old")
 	p.Press("6")
 	p.SeeText("action-list", "dismiss report", "1 Jan 2023: <b>too old")
 }
@@ -161,11 +168,11 @@ func TestPlanOfTheFilteredJobs(t *testing.T) {
 	p.Gone(planButton)
 	p.Type(filterBox, "load")
 	p.Click(planButton)
-	p.SeeText(planDialog, "covers 1 firing.", "yacron2 repair load")
+	p.SeeText(planDialog, "covers 1 firing.", "yacron2 repair extract -from "+firingOf(2024))
 
 	p.Visit(n.API() + "/?label=team%3Ddb")
 	p.Click(planButton)
-	p.SeeText(planDialog, "yacron2 repair -label team=db")
+	p.SeeText(planDialog, "yacron2 repair dump -from "+firingOf(2023)+" -to "+firingOf(2024))
 	p.ClickButton(planDialog, "Dismiss …")
 	p.Type(dismissDialog+" input", "restored from the replica\r")
 	p.Gone("dialog")
@@ -182,7 +189,23 @@ func TestPlanOfTheFilteredJobs(t *testing.T) {
 	p.SeeText("action-list", "repair load", "the firing of")
 }
 
-func TestRepairOnADifferentHost(t *testing.T) {
+func TestCopiedCommandRepairsThePlanAfterTheNextSuccess(t *testing.T) {
+	t.Parallel()
+	fixed := newGate(t)
+	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: "* * * * * * *", command: "test -e %s"}]`, fixed))
+	p := open(t, n, browser.Options{})
+	p.Click(browser.TestID("plan-button"))
+	p.SeeText(planDialog, "The plan covers")
+	shown := regexp.MustCompile(`(?s)covers (\d+) .*yacron2 ([^\n]+)`).FindStringSubmatch(p.Text(planDialog))
+	require.NotNil(t, shown, "the number of firings and the command")
+
+	fixed.open(t)
+	p.SeeText(planDialog, "Nothing is left to repair")
+	output := n.MustCommand(append(strings.Fields(shown[2]), "-auto-approve")...)
+	assert.Contains(t, output, fmt.Sprintf("Repaired %s of %[1]s ", shown[1]))
+}
+
+func TestRepairAndDismissalOnSeveralHosts(t *testing.T) {
 	t.Parallel()
 	fixed := newGate(t)
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
@@ -192,14 +215,43 @@ func TestRepairOnADifferentHost(t *testing.T) {
 	failFirings(t, b, "trim", 2023, 2024)
 	p := openAt(t, a, "/#job/trim", browser.Options{})
 	p.SeeText(jobPlan, "trim on yacron-b", "run again")
-	fixed.open(t)
 	p.Click(button(jobPage, "repair-button"))
 	p.SeeText(repairDialog, "2024 on yacron-b")
+	failFirings(t, c.Nodes[2], "trim", 2022)
+	fixed.open(t)
 	p.Click(submit)
-	testcluster.Eventually(t, "the repair", lastOutcome(b, "trim", "success"))
-	job, err := b.Job("trim")
-	require.NoError(t, err)
-	assert.Equal(t, b.NodeName+" "+firingOf(2024), job.LastRun.Node+" "+job.LastRun.Firing.UTC().Format(time.RFC3339), "the repaired firing")
+	p.SeeText(browser.TestID("repair-progress"), "2024 on yacron-b succeeded", "Still undone", "2022 on yacron-c", "the failures on yacron-b")
+	p.SeeText(jobPlan, "for 2 firings", "yacron2 repair trim -from "+firingOf(2022)+" -to "+firingOf(2023))
+	examineEverywhere(t, p, "repair-progress")
+
+	fromJobMenu(p, "dismiss-button")
+	p.SeeText(dismissDialog, "2 firings", "trim on yacron-b", "trim on yacron-c")
+	p.Type(dismissDialog+" input", "trimmed by hand\r")
+	p.Gone("dialog")
+	p.Press("1")
+	p.SeeText(headline, "All is well")
+	assert.Empty(t, undone(t, a), "firings that are still undone")
+}
+
+// With a lease backend, the nodes cannot ask each other.
+func TestRepairWithALeaseBackend(t *testing.T) {
+	t.Parallel()
+	browser.Require(t)
+	fixed, store := newGate(t), realstore.StartEtcd(t, realstore.EtcdOptions{Flavour: realstore.Debian}).Store()
+	c := start(t, testcluster.Options{Names: []string{"a", "b"}, Durable: true, Store: func(string) string { return store.Section(store.URL, "") }},
+		testcluster.Job{Name: "report", Schedule: yearly, Policy: "Leader", Command: fmt.Sprintf("test -e %s", fixed)})
+	leader := c.AwaitLeader()
+	failFirings(t, leader, "report", 2024)
+	fixed.open(t)
+	p := openAt(t, c.Others(leader)[0], "/#job/report", browser.Options{})
+	p.Expect(`/logs: status 503|status of 503.*/logs`) // The output is on the other node.
+	confirm(p, "repair-button")
+	p.SeeText(jobPage+" .lead", "Done")
+
+	p.Click(button(jobPage, "pause-button"))
+	p.Click(pauseSubmit)
+	p.SeeText(toast, "report: paused")
+	examine(t, p, "lease-pause", "light")
 }
 
 func TestTokensThatCannotDismiss(t *testing.T) {

@@ -3,7 +3,6 @@
 import './shell/alert-bar.js';
 import './cluster/cluster-panel.js';
 import './cluster/recent-events.js';
-import './job-page/job-schedule.js';
 import './output/log-view.js';
 import * as actions from './actions/actions.js';
 import { extraRun, offersFor } from './actions/offers.js';

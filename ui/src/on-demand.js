@@ -6,6 +6,7 @@ import './chains/chain-page.js';
 import './actions/maintenance-page.js';
 import './job-page/job-definition.js';
 import './job-page/job-history.js';
+import './job-page/job-schedule.js';
 import './job-page/job-why.js';
 import './runs/runs-page.js';
 import './actions/start-page.js';

@@ -8,7 +8,7 @@ import * as api from '../api/client.js';
 import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
 import { count, listed, when } from '../lib/format.js';
-import { activeRuns, pausesOf, problemsOf } from '../health/job-health.js';
+import { activeRuns, pausesOf, problemsOf, skipsFirings } from '../health/job-health.js';
 import { selects, targetText } from '../lib/name-patterns.js';
 import { attempt } from './results.js';
 import { undoneNote } from './plan-table.js';
@@ -39,6 +39,10 @@ export const overlaps = (job, node) =>
  * @returns {Promise<boolean>}
  */
 export async function confirmStart(job, node, ask = false) {
+  if (skipsFirings(job)) {
+    const reason = `Its run on ${listed(job.waits_for ?? [])} may still be in progress, and the job allows only one run at a time. If that host is down, give up the run first.`;
+    return confirmed('The job cannot start', 'double-dialog', [h('p', {}, isolated(reason))], '');
+  }
   if (overlaps(job, node)) {
     return confirmed(
       'The job is already running',
@@ -60,9 +64,9 @@ export async function confirmStart(job, node, ask = false) {
   if (!round) {
     const where = store.nodes.length > 1 ? ` on ${job.host ?? node}` : '';
     const effect = `This starts one extra run${where}, with today's date.`;
-    const undone = await undoneNote([job]);
-    const content = [h('p', {}, isolated(effect)), ...undone];
-    return (!ask && undone.length === 0) || confirmed(`Run ${job.name} now?`, 'run-dialog', content, 'Run now');
+    const undone = undoneNote(job);
+    const content = [h('p', {}, isolated(effect)), undone !== '' && h('p', { class: 'remark' }, isolated(undone))];
+    return (!ask && !undone) || confirmed(`Run ${job.name} now?`, 'run-dialog', content, 'Run now');
   }
   return confirmed(
     'The chain will not continue',

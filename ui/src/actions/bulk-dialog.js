@@ -6,9 +6,9 @@ import { undoneNote } from './plan-table.js';
 import { explainFailure } from './results.js';
 import { failedRun, valuesOfRun } from './earlier-values.js';
 import { open } from '../widgets/dialog.js';
-import { actionButton, button, h, isolated, replace, setText } from '../lib/dom.js';
+import { actionButton, button, h, isolated, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
-import { withSameError } from '../health/job-health.js';
+import { skipsFirings, withSameError } from '../health/job-health.js';
 import { detail } from '../health/status-text.js';
 import { chained } from '../chains/stopped-round.js';
 import { store } from '../state/store.js';
@@ -36,12 +36,16 @@ export function openMitigation(selected) {
   const names = selected.filter((name) => store.mayOperateOn(name));
   const rows = names.map((name) => {
     const job = store.entries.get(name)?.job;
-    const twice = job !== undefined && overlaps(job, store.node);
+    const twice = job !== undefined && (overlaps(job, store.node) || skipsFirings(job));
     const box = h('input', { type: 'checkbox', checked: !twice, onchange: () => draw() });
     const status = h(
       'span',
       { class: 'dim' },
-      twice ? 'already running on another node' : job && chained(job) ? 'its chain will not continue' : '',
+      twice
+        ? 'already running on another node'
+        : job && chained(job)
+          ? 'its chain will not continue'
+          : job && undoneNote(job),
     );
     return {
       name,
@@ -57,8 +61,6 @@ export function openMitigation(selected) {
   const abort = button('Abort', () => busy?.abort());
   /** @type {AbortController|null} */
   let busy = null;
-  /** Whether the dialog has said what the starts would leave undone. */
-  let isExplained = false;
 
   /** @param {Row} row */
   const runs = ({ name }) => store.entries.get(name)?.job.running === true;
@@ -69,7 +71,7 @@ export function openMitigation(selected) {
     const [n, cancel] = [chosen(() => true).length, chosen(runs).length];
     setText(startAll, n === names.length ? `Start all ${n}` : `Start ${n}`);
     setText(cancelAll, `Cancel ${cancel} running`);
-    startAll.disabled = busy !== null || n === 0 || !isExplained;
+    startAll.disabled = busy !== null || n === 0;
     cancelAll.disabled = busy !== null || cancel === 0;
     abort.disabled = busy === null;
   };
@@ -142,12 +144,6 @@ export function openMitigation(selected) {
     draw();
   };
 
-  const undone = h('div', { class: 'question' });
-  void undoneNote(names.flatMap((name) => store.entries.get(name)?.job ?? [])).then((note) => {
-    replace(undone, ...note);
-    isExplained = true;
-    draw();
-  });
   const dialog = open('Start or stop jobs', 'mitigation-dialog', [
     h(
       'p',
@@ -155,7 +151,6 @@ export function openMitigation(selected) {
       `Jobs start ${stagger} ms apart, with today's date and the values of the run that failed. Cancelling ends all runs of a job on one node.`,
     ),
     h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)),
-    undone,
     tally,
     h(
       'div',

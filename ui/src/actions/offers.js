@@ -1,17 +1,18 @@
 // Decides which actions a job, a run or a step offers, and what each of them acts on. perform.js carries them out.
-// Everything is pure.
+// The first action on a problem is the remedy that the agent has chosen. Everything is pure.
 
 /** @import {Condition, Job, Run, RunningRun, Step} from '../api/types.js' */
 /** @import {Selection} from './undone.js' */
-import { earlierFiring, selectionOf, undoneOf } from './undone.js';
+import { selectionOf, undoneOf } from './undone.js';
+import { split } from '../api/qualified-names.js';
 import { stopped } from '../chains/chains.js';
 import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-health.js';
 
 /**
- * A start of a past firing that does not depend on a plan. first is the oldest firing that command would run.
+ * A start of a past firing that does not depend on a plan. problem is the condition whose remedy the start follows.
  * @typedef {{job: string, label: string, firing: string} & (
  *   {kind: 'retry', from: string[]}
- *   | {kind: 'rerun', again: boolean, node?: string, run?: string, first?: string, command?: string})} Repeat
+ *   | {kind: 'rerun', again: boolean, node?: string, run?: string, problem?: Condition})} Repeat
  */
 
 /**
@@ -19,7 +20,7 @@ import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-h
  * agent cannot repair the firing. The job of a dismissal is '' if it covers the jobs in the list.
  * @typedef {Repeat | {job: string, label: string} & (
  *   {kind: 'decide', verb: 'Approve'|'Reject', firing: string, again: boolean}
- *   | {kind: 'repair', firing: string, node?: string, first?: string, command: string, otherwise: Repeat}
+ *   | {kind: 'repair', firing: string, node?: string, problem: Condition, otherwise: Repeat}
  *   | {kind: 'dismiss', selection: Selection}
  *   | {kind: 'round'}
  *   | {kind: 'give-up'}
@@ -28,7 +29,7 @@ import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-h
  *   | {kind: 'drop'})} Offer
  */
 
-/** @typedef {{main: Offer, reject?: Offer, extra?: Offer, dismiss?: Offer, stop?: Offer}} Offers extra: a run that the main action is not */
+/** @typedef {{main: Offer, reject?: Offer, extra?: Offer, dismiss?: Offer, giveUp?: Offer, stop?: Offer}} Offers extra: a run that the main action is not */
 
 /** Approving and rejecting a round that waits. @param {string} job @param {string} firing @returns {Offer[]} */
 export const decisions = (job, firing) =>
@@ -69,6 +70,9 @@ export const extraRun = (job) => ({ kind: 'run', label: 'Run now', job });
 /** @param {string} job @param {RunningRun} [run] absent while no run has begun @returns {Offer} */
 export const stopRun = (job, run) => ({ kind: 'stop', label: 'Stop', job, run });
 
+/** @param {string} job @returns {Offer} */
+const givingUp = (job) => ({ kind: 'give-up', label: 'Give up the run', job });
+
 /** @param {Selection} selection @param {string} [job] @returns {Offer} */
 export const dismissal = (selection, job = '') => ({ kind: 'dismiss', label: 'Dismiss …', job, selection });
 
@@ -81,9 +85,18 @@ export const dismissal = (selection, job = '') => ({ kind: 'dismiss', label: 'Di
  */
 export function offersFor(job, selected, isStep = false) {
   const run = { ...extraRun(job.name), label: job.parameters ? 'Run …' : 'Run now', repeated: selected?.run_id };
-  const [main = run, reject] = selected ? offersOfRun(job, selected, isStep) : advised(job, run, isStep);
+  const [main = run, reject] = selected ? offersOfRun(job, selected, isStep) : advised(job, isStep);
   const dismiss = undoneOf(job).length > 0 ? dismissal(selectionOf(job), job.name) : undefined;
-  return { main, reject, extra: main.kind === 'run' ? undefined : run, dismiss, stop: stopOffer(job, selected) };
+  // With lostAfter, the remedy is to wait, but the user may know that the host is down.
+  const giveUp = job.waits_for && main.kind !== 'give-up' && job.running_on?.some(({ unreachable }) => unreachable);
+  return {
+    main: main.kind === 'run' ? { ...run, node: main.node } : main,
+    reject,
+    extra: main.kind === 'run' ? undefined : run,
+    dismiss,
+    giveUp: giveUp ? givingUp(job.name) : undefined,
+    stop: stopOffer(job, selected),
+  };
 }
 
 /**
@@ -102,64 +115,56 @@ export function offersOfStep(step, firing) {
   return stopped(step) || step.state === 'succeeded' ? [retry(step.name, firing, step.state === 'succeeded')] : [];
 }
 
-/** @param {Condition} problem @param {string} subcommand */
-const suggests = ({ command }, subcommand) => command.startsWith(`yacron2 ${subcommand} `);
-
 /**
- * Follows the advice of "yacron2 status".
+ * The decision that a job waits for, or else the remedy of its worst problem that has a button.
  * @param {Job} job
- * @param {Offer & {kind: 'run'}} run
  * @param {boolean} isStep
  * @returns {Offer[]}
  */
-function advised(job, run, isStep) {
-  if (job.awaiting) {
-    return decisions(job.name, job.awaiting[0]);
-  }
-  if (problemsOf(job).some((one) => suggests(one, 'cancel'))) {
-    return [{ kind: 'give-up', label: 'Give up the run', job: job.name }];
-  }
-  const problem = problemsOf(job).find((one) => one.rerun || suggests(one, 'chain run') || suggests(one, 'run'));
-  if (problem?.rerun) {
-    return repairs(job, problem, isStep);
-  }
-  if (problem && suggests(problem, 'chain run')) {
-    return [newRound(job.name)];
-  }
-  // A run on a different host would not end the problem.
-  return [{ ...run, node: job.clusterPolicy === 'EveryNode' ? problem?.node : undefined }];
-}
+const advised = (job, isStep) =>
+  job.awaiting
+    ? decisions(job.name, job.awaiting[0])
+    : problemsOf(job)
+        .flatMap((problem) => remedyOffer(job, problem, isStep) ?? [])
+        .slice(0, 1);
 
 /**
- * The action on the newest firing that has caused a problem, if any.
+ * The button for the remedy of a problem. A remedy that only shows information has none.
  * @param {Job} job
  * @param {Condition} problem
  * @param {boolean} isStep
- * @returns {Offer[]}
+ * @returns {Offer|undefined}
  */
-function repairs({ name: job, after, remote }, problem, isStep) {
-  if (!problem.rerun) {
-    return [];
-  }
-  const { firing, from, again = false } = problem.rerun;
-  if (suggests(problem, 'chain approve')) {
-    return [lateApproval(job, firing)];
-  }
-  if (suggests(problem, 'chain retry')) {
-    return [from ? { kind: 'retry', label: 'Continue round', job, firing, from } : retry(job, firing, false)];
-  }
-  const { node, run_id: run, command } = problem;
-  const label = problem.kind === 'missed' ? 'Catch up' : 'Run again';
-  if (!suggests(problem, 'repair')) {
-    return [{ kind: 'rerun', label, job, firing, again, node, run }];
-  }
-  const first = earlierFiring(problem);
-  const hasRoundBegun = isStep && !remote && (problem.kind !== 'missed' || Boolean(after?.length));
+function remedyOffer({ name: job, after, remote, running_on: runs }, problem, isStep) {
+  const { kind, remedy, undone, node, run_id: run } = problem;
+  const { action, at, to, from, steps, lost, again = true } = remedy ?? {};
+  const firing = at ?? undone?.last ?? to ?? from ?? '';
+  const label = kind === 'missed' ? 'Catch up' : 'Run again';
   /** @type {Repeat} */
-  const otherwise = hasRoundBegun
-    ? retry(job, firing, false)
-    : { kind: 'rerun', label, job, firing, again, node, run, first, command };
-  return [{ kind: 'repair', label: otherwise.label, job, firing, node, first, command, otherwise }];
+  const rerun = { kind: 'rerun', label, job, firing, again, node, run, problem };
+  switch (action) {
+    case 'repair': {
+      const hasRoundBegun = isStep && !remote && (kind !== 'missed' || Boolean(after?.length));
+      const otherwise = hasRoundBegun ? retry(job, firing, false) : rerun;
+      return { kind: 'repair', label: otherwise.label, job, firing, node, problem, otherwise };
+    }
+    case 'dismiss':
+      return dismissal({ jobs: [split(job).name], node: remedy?.node, from, to }, job);
+    case 'run':
+      return at ? rerun : { ...extraRun(job), node: remedy?.node };
+    case 'chain run':
+      return newRound(job);
+    case 'chain retry':
+      return steps ? { kind: 'retry', label: 'Continue round', job, firing, from: steps } : retry(job, firing, false);
+    case 'chain approve':
+      return lateApproval(job, firing);
+    case 'cancel': {
+      const hanging = runs?.find((one) => !one.unreachable && (one.run_id === run || (!run && one.node === node)));
+      return lost ? givingUp(job) : hanging && { ...stopRun(job, hanging), label: 'Stop the run' };
+    }
+    default:
+      return undefined;
+  }
 }
 
 /**
@@ -170,16 +175,19 @@ function repairs({ name: job, after, remote }, problem, isStep) {
  * @returns {Offer[]}
  */
 function offersOfRun(job, { firing, outcome, node, run_id: id }, isStep) {
+  const ofRun = problemsOf(job).filter((problem) => problem.run_id === id);
+  const remedy = ofRun
+    .map((problem) => remedyOffer(job, problem, isStep))
+    .find((offer) => offer?.kind === 'give-up' || (offer && 'firing' in offer && offer.firing === firing));
   if (!firing || !outcome) {
-    return [];
+    return remedy ? [remedy] : [];
   }
   if (isApproval(job)) {
     const isWaiting = job.awaiting?.includes(firing);
     return isWaiting ? decisions(job.name, firing) : outcome === 'success' ? [] : [lateApproval(job.name, firing)];
   }
-  const problem = problemsOf(job).find((one) => one.rerun?.firing === firing && one.run_id === id);
-  if (problem) {
-    return repairs(job, problem, isStep);
+  if (remedy) {
+    return [remedy];
   }
   return isStep && !job.remote
     ? [retry(job.name, firing, outcome === 'success')]

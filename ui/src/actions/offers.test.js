@@ -5,30 +5,25 @@ import { offersFor, offersOfStep } from './offers.js';
 
 const firing = '2026-01-05T06:00:00Z';
 const older = '2026-01-04T06:00:00Z';
-const advised = (command, rerun, kind = 'failing') => ({
-  health: { conditions: [{ kind, command: `yacron2 ${command} load`, rerun, node: 'b' }] },
+const advised = (action, remedy, kind = 'failing') => ({
+  health: { conditions: [{ kind, remedy: { action, ...remedy }, node: 'b' }] },
 });
 
 for (const [what, job, want] of [
   ['a healthy job', {}, { label: 'Run now', node: undefined }],
   ['a waiting approval', { awaiting: [firing] }, { label: 'Approve', firing, again: false }],
-  ['a rejected approval', advised('chain approve', { firing }), { kind: 'decide', again: true }],
-  ['a failed firing', advised('run', { firing, again: true }), { kind: 'rerun', label: 'Run again' }],
-  ['a missed firing', advised('run', { firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
-  ['a failed step', advised('chain retry', { firing }), { kind: 'retry', firing, from: ['load'] }],
-  ['a step repaired outside of its round', advised('chain retry', { firing, from: ['mail'] }), { from: ['mail'] }],
-  [
-    'the advice to repair',
-    advised('repair', { firing, again: true }),
-    { kind: 'repair', label: 'Run again', node: 'b' },
-  ],
-  [
-    'several missed firings',
-    advised('repair', { firing, first: older }, 'missed'),
-    { label: 'Catch up', first: older },
-  ],
-  ['an overdue chain', advised('chain run', undefined, 'overdue'), { kind: 'round' }],
-  ['a failure on one host', { clusterPolicy: 'EveryNode', ...advised('run') }, { kind: 'run', node: 'b' }],
+  ['a rejected approval', advised('chain approve', { at: firing }), { kind: 'decide', again: true }],
+  ['a failed firing', advised('run', { at: firing, again: true }), { kind: 'rerun', label: 'Run again' }],
+  ['a missed firing', advised('run', { at: firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
+  ['a failed step', advised('chain retry', { at: firing }), { kind: 'retry', firing, from: ['load'] }],
+  ['a step repaired outside of its round', advised('chain retry', { at: firing, steps: ['mail'] }), { from: ['mail'] }],
+  ['the advice to repair', advised('repair', { from: firing }), { kind: 'repair', label: 'Run again', node: 'b' }],
+  ['several missed firings', advised('repair', { from: older, to: firing }, 'missed'), { label: 'Catch up', firing }],
+  ['an overdue chain', advised('chain run', {}, 'overdue'), { kind: 'round' }],
+  ['a failure on one host', advised('run', { node: 'b' }), { kind: 'run', node: 'b' }],
+  ['a run on a dead host', advised('cancel', { lost: true }), { kind: 'give-up' }],
+  ['a run that hangs', { running_on: [{ node: 'b' }], ...advised('cancel', {}, 'overdue') }, { kind: 'stop' }],
+  ['a remedy that only shows information', advised('why'), { kind: 'run' }],
 ]) {
   test(`the main action for ${what}`, () => {
     const advice = offersFor({ name: 'load', ...job }).main;
@@ -38,9 +33,9 @@ for (const [what, job, want] of [
 
 test('a repair of a step falls back to a retry in its round', () => {
   const plain = (job) => offersFor({ name: 'load', ...job }, undefined, true).main.otherwise.kind;
-  assert.equal(plain(advised('repair', { firing })), 'retry');
-  assert.equal(plain({ after: ['extract'], ...advised('repair', { firing }, 'missed') }), 'retry');
-  assert.equal(plain(advised('repair', { firing }, 'missed')), 'rerun');
+  assert.equal(plain(advised('repair', { from: firing })), 'retry');
+  assert.equal(plain({ after: ['extract'], ...advised('repair', { from: firing }, 'missed') }), 'retry');
+  assert.equal(plain(advised('repair', { from: firing }, 'missed')), 'rerun');
 });
 
 test('only failures and missed firings can be dismissed', () => {
@@ -52,8 +47,8 @@ const opened = (outcome) => ({ run_id: 'old', firing: older, outcome });
 
 for (const [what, job, run, isStep, want] of [
   ['a success', {}, opened('success'), false, { kind: 'rerun', again: true }],
-  ['a failure before a newer one', advised('run', { firing }), opened('failure'), false, { kind: 'rerun' }],
-  ['a failed step', advised('chain retry', { firing }), opened('failure'), true, { kind: 'retry' }],
+  ['a failure before a newer one', advised('run', { at: firing }), opened('failure'), false, { kind: 'rerun' }],
+  ['a failed step', advised('chain retry', { at: firing }), opened('failure'), true, { kind: 'retry' }],
   ['a rejection', { command: '', awaiting: [firing] }, opened('failure'), true, { kind: 'decide', again: true }],
   ['a round that waits again', { command: '', awaiting: [older, firing] }, opened('failure'), true, { again: false }],
 ]) {

@@ -38,18 +38,15 @@ function question(offer) {
   }
 }
 
-/** Opens a dialog that has to load its content first. @param {() => unknown} load */
-export function openOnce(load) {
+/** @param {Offer} offer */
+export function perform(offer) {
   if (!isLoading && !document.querySelector('dialog[open]')) {
     isLoading = true;
-    void Promise.resolve(load()).finally(() => {
+    void Promise.resolve(question(offer)).finally(() => {
       isLoading = false;
     });
   }
 }
-
-/** @param {Offer} offer */
-export const perform = (offer) => openOnce(() => question(offer));
 
 /**
  * @param {Offer} offer

@@ -1,11 +1,9 @@
 // The rows of a repair plan, and what the agent says about its limits.
 
 /** @import {Job, RepairPlan, RepairWork} from '../api/types.js' */
-import { amount, planQuery, selectionOf, undoneOf } from './undone.js';
-import * as api from '../api/client.js';
-import { split } from '../api/qualified-names.js';
-import { h, isolated, labelledTable, warning } from '../lib/dom.js';
-import { errorText, utc, when } from '../lib/format.js';
+import { undoneText } from './undone.js';
+import { h, isolated, labelledTable } from '../lib/dom.js';
+import { utc, when } from '../lib/format.js';
 import { store } from '../state/store.js';
 
 /** Names a job with its host. @param {{job: string, host?: string}} which */
@@ -45,21 +43,8 @@ export function planNotes({ gaps = [], notes = [] }) {
   ].map((text) => h('p', { class: 'remark' }, isolated(text)));
 }
 
-/** Lists the firings that stay undone if some jobs get an extra run. It is empty if there are none. @param {Job[]} jobs */
-export async function undoneNote(jobs) {
-  const [first, ...others] = jobs.filter((job) => undoneOf(job).length > 0);
-  if (!first) {
-    return [];
-  }
-  const names = [...new Set([first, ...others].map(({ name }) => split(name).name))];
-  const isOfChosenHost = (/** @type {RepairWork} */ { host }) => jobs.some((job) => !job.host || job.host === host);
-  try {
-    const plan = await api.repairPlan(planQuery(others.length > 0 ? { jobs: names } : selectionOf(first)));
-    const work = plan.work.filter((one) => one.state !== 'manual' && isOfChosenHost(one));
-    const text = `An extra run does not repair ${amount(work)}, even if it succeeds.`;
-    const rows = work.map((one) => ({ ...one, action: 'stays undone' }));
-    return work.length > 0 ? [h('p', { class: 'remark' }, text), planTable(rows, 'Firings that stay undone')] : [];
-  } catch (error) {
-    return [warning(`Failed firings stay undone, but their list could not be loaded: ${errorText(error)}.`)];
-  }
+/** Says which firings stay undone if a job gets an extra run, or returns ''. @param {Job} job */
+export function undoneNote(job) {
+  const firings = undoneText(job, store.now());
+  return firings && `An extra run does not repair ${firings}, even if it succeeds.`;
 }

@@ -6,7 +6,7 @@
 import { valuesOfRun } from './earlier-values.js';
 import { jobOnHost, planNotes, planTable } from './plan-table.js';
 import { ask } from './question.js';
-import { amount, needsPlainStart, planQuery, reasonOf, selectionOf, workOn } from './undone.js';
+import { amount, planQuery, selectionOf, workOn } from './undone.js';
 import * as api from '../api/client.js';
 import { nameOn, split } from '../api/qualified-names.js';
 import { dateNote, earlierFirings, paragraph } from '../chains/round-dialogs.js';
@@ -35,7 +35,7 @@ async function findWork({ job: name, firing, node }) {
   const plan = await load(false);
   const work = ofJob(plan);
   return work?.state === 'needs-lost'
-    ? { job, work: ofJob(await load(true)), doubt: reasonOf(work) }
+    ? { job, work: ofJob(await load(true)), doubt: work.reason }
     : { job, work, dismissed: plan.dismissed };
 }
 
@@ -55,14 +55,17 @@ async function repeatedValues({ steps = [], host, firings = [] }) {
 /**
  * @param {Repair} offer
  * @param {Found} found
- * @param {HTMLElement} changeValues
+ * @param {(label: string) => HTMLElement} plainStart returns a button that starts the firing without a plan
  * @returns {Promise<Shown>}
  */
-async function showRepair({ firing, first, command }, { job, work, doubt, dismissed }, changeValues) {
+async function showRepair({ firing, problem }, { job, work, doubt, dismissed }, plainStart) {
   const which = `${chained(job) ? 'round' : 'firing'} of ${when(firing, store.now(), true)}`;
   if (work?.state !== 'ready') {
-    const reason = work ? reasonOf(work) : dismissed ? 'it was dismissed' : 'it no longer needs a repair';
-    return { content: [paragraph(`The ${which} is not repeated: ${reason}.`)] };
+    const reason = work?.reason ?? (dismissed ? 'it was dismissed' : 'it no longer needs a repair');
+    const mayStart = work && work.state !== 'approval' && work.state !== 'needs-access' && !job.running;
+    return {
+      content: [paragraph(`The ${which} is not repeated: ${reason}.`), mayStart && plainStart('Start it anyway …')],
+    };
   }
   const { steps = [], host } = work;
   const where = host ? ` on ${host}` : '';
@@ -75,8 +78,8 @@ async function showRepair({ firing, first, command }, { job, work, doubt, dismis
       dateNote(job, firing),
       doubt && paragraph(`Check first whether the work was done, because ${doubt}.`, 'remark'),
       ...(await repeatedValues(work)),
-      job.parameters && changeValues,
-      ...earlierFirings(first, command),
+      job.parameters && plainStart('Change values …'),
+      ...earlierFirings(problem),
     ],
     send: async () => {
       const { reason = 'started', together } = await api.repair(work);
@@ -91,31 +94,22 @@ async function showRepair({ firing, first, command }, { job, work, doubt, dismis
  * @param {Repair} offer
  * @param {() => unknown} askPlainly asks about offer.otherwise
  */
-export async function askRepair(offer, askPlainly) {
-  /** @type {Promise<Found>|undefined} */
-  let atFirst = findWork(offer);
-  const isUpgrading = (/** @type {unknown} */ error) => error instanceof api.APIError && error.status === 409;
-  if (await atFirst.then(({ work, job }) => needsPlainStart(work, job), isUpgrading)) {
-    await askPlainly();
-    return;
-  }
-  const changeValues = h('p');
-  changeValues.append(
-    button('Change values …', () => {
-      changeValues.closest('dialog')?.close();
+export function askRepair(offer, askPlainly) {
+  const plainStart = (/** @type {string} */ label) => {
+    const start = button(label, () => {
+      start.closest('dialog')?.close();
       askPlainly();
-    }),
-  );
+    });
+    return h('p', {}, start);
+  };
   const { job, otherwise } = offer;
   const [title, submit] =
     otherwise.kind === 'retry'
       ? [`Retry from ${job}?`, 'Retry']
       : [`Run ${job}${otherwise.again ? ' again' : ''}?`, 'Run'];
-  await ask({ job, title, testid: 'repair-dialog', submit, failed: 'Not started' }, async () => {
-    const found = atFirst ?? findWork(offer);
-    atFirst = undefined;
-    return showRepair(offer, await found, changeValues);
-  });
+  return ask({ job, title, testid: 'repair-dialog', submit, failed: 'Not started' }, async () =>
+    showRepair(offer, await findWork(offer), plainStart),
+  );
 }
 
 /**
@@ -151,7 +145,7 @@ export function askDismiss({ job, selection }) {
     const dismissible = plan.work.filter((work) => work.dismissible);
     const rows = plan.work.map((work) => ({
       ...work,
-      action: work.dismissible ? 'dismiss' : `not dismissed: ${reasonOf(work)}`,
+      action: work.dismissible ? 'dismiss' : `not dismissed: ${work.reason ?? work.action}`,
     }));
     const table = [rows.length > 0 && planTable(rows, 'Failures'), ...planNotes(plan)];
     if (!plan.dismissals) {

@@ -1,50 +1,83 @@
-// Finds the failures and missed firings that need a repair, and selects them for the agent's plan. Everything is pure.
+// Selects jobs for the agent's repair plan, and describes undone work in words. Everything is pure.
 
-/** @import {Condition, Job, RepairWork} from '../api/types.js' */
+/** @import {Job, RepairWork, Undone} from '../api/types.js' */
 import { split } from '../api/qualified-names.js';
-import { activeRuns, problemsOf } from '../health/job-health.js';
-import { count, shellWord } from '../lib/format.js';
+import { problemsOf } from '../health/job-health.js';
+import { count, listed, shellWord, when } from '../lib/format.js';
 
-/** The jobs of a plan, by the agent's names. An empty selection covers all jobs. @typedef {{jobs?: string[], label?: string, node?: string}} Selection */
+/**
+ * The jobs of a plan, by the agent's names. An empty selection covers all jobs. Without a period, a plan covers the open problems.
+ * @typedef {{jobs?: string[], label?: string, node?: string, from?: string, to?: string}} Selection
+ */
 
 /** The problems of a job that a repair or a dismissal can end. @param {Job} job */
 export const undoneOf = (job) =>
-  problemsOf(job).filter(({ kind, rerun }) => rerun || kind === 'failing' || kind === 'missed');
+  problemsOf(job).filter(
+    ({ kind, code, undone }) => code !== 'interrupted' && (undone || kind === 'failing' || kind === 'missed'),
+  );
 
-/** The oldest firing of a problem, unless it is the one that the first button repairs. @param {Condition} problem */
-export function earlierFiring({ rerun, since }) {
-  const oldest = rerun?.first ?? since;
-  return oldest && rerun && Date.parse(oldest) < Date.parse(rerun.firing) ? oldest : undefined;
-}
+/** How many firings of a job are undone. @param {Job} job */
+export const undoneCount = (job) => undoneOf(job).reduce((sum, { undone }) => sum + (undone?.count ?? 0), 0);
 
-/** Whether the first button may leave work undone. Only then is a plan worth its cost. @param {Job} job */
-export function mayLeaveMore(job) {
-  const [problem, second] = undoneOf(job);
-  if (!problem) {
-    return false;
-  }
-  const mayHideFirings = !problem.rerun && (problem.failures ?? 0) > 1; // The newest failure is that of a manual run.
-  return Boolean(second || earlierFiring(problem) || mayHideFirings) || (job.failing_on?.length ?? 0) > 1;
+/** Names some firings: "the firing of 06:00", "3 firings from 06:00 to 08:00". @param {Undone} firings @param {number} now */
+export const firingsText = ({ first, last, count: n }, now) =>
+  n === 1
+    ? `the firing of ${when(first, now)}`
+    : `${count(n, 'firing')} from ${when(first, now)} to ${when(last, now)}`;
+
+/** The failing hosts that no remedy covers, because hosts with the same error share one condition. @param {Job} job */
+export const furtherHosts = (job) =>
+  (job.failing_on ?? []).filter((host) => !undoneOf(job).some(({ node }) => node === host));
+
+/** Names the undone firings of a job, with their hosts if each host has its own. @param {Job} job @param {number} now */
+export function undoneText(job, now) {
+  const parts = undoneOf(job).flatMap(({ undone, remedy }) =>
+    undone ? firingsText(undone, now) + (remedy?.node ? ` on ${remedy.node}` : '') : [],
+  );
+  const hosts = parts.length > 0 ? furtherHosts(job) : [];
+  return [...parts, ...(hosts.length > 0 ? [`the failures on ${listed(hosts)}`] : [])].join(', and ');
 }
 
 /** @param {Job} job @returns {Selection} */
 export const selectionOf = (job) => ({ jobs: [split(job.name).name], node: job.host });
 
+/** The options of a selection, which have the same names in the query and in the command. @param {Selection} selection */
+const optionsOf = ({ label, node, from, to }) =>
+  Object.entries({ label, node, from, to }).flatMap(([name, value]) => (value ? [[name, value]] : []));
+
 /** The query of GET /repair. @param {Selection} selection */
-export function planQuery({ jobs = [], label = '', node = '' }) {
-  const pairs = [...jobs.map((job) => ['job', job]), ['label', label], ['node', node]];
-  return new URLSearchParams(pairs.filter(([, value]) => value));
-}
+export const planQuery = (selection) =>
+  new URLSearchParams([...(selection.jobs ?? []).map((job) => ['job', job]), ...optionsOf(selection)]);
 
 /** The command that shows the same plan as planQuery, and carries it out. @param {Selection} selection */
-export function repairCommand({ jobs = [], label, node }) {
-  const options = [...(label ? ['-label', label] : []), ...(node ? ['-node', node] : [])];
+export function repairCommand(selection) {
+  const { jobs = [] } = selection;
+  const options = optionsOf(selection).flatMap(([name, value]) => [`-${name}`, value]);
   const words = jobs.some((job) => job.startsWith('-')) ? [...options, '--', ...jobs] : [...jobs, ...options];
   return ['yacron2', 'repair', ...words.map(shellWord)].join(' ');
 }
 
+// A command with more names would be unreadable, so it keeps the patterns and labels of its selection.
+const maxNamed = 100;
+
+/**
+ * Narrows a selection to the jobs and the period of some work. A later success does not change the plan of the result.
+ * @param {Selection} selection
+ * @param {RepairWork[]} work not empty
+ * @returns {Selection}
+ */
+export function pinned(selection, work) {
+  const jobs = [...new Set(work.map(({ job }) => job))];
+  const times = work
+    .flatMap(({ first, last }) => [first, last ?? first])
+    .map((at) => new Date(at).toISOString())
+    .sort();
+  const [from, to] = [times[0], times[times.length - 1]].map((at) => at.replace('.000', ''));
+  return { ...(jobs.length > maxNamed ? selection : { jobs, node: selection.node }), from, to };
+}
+
 /** @param {RepairWork[]} work */
-export const firingsIn = (work) => work.reduce((sum, one) => sum + one.count, 0);
+const firingsIn = (work) => work.reduce((sum, one) => sum + one.count, 0);
 
 /** Counts some work in words: "3 firings and 1 manual run". @param {RepairWork[]} work */
 export function amount(work) {
@@ -56,25 +89,9 @@ export function amount(work) {
     .join(' and ');
 }
 
-/** Why the plan leaves some work alone, without the hint for the command line. @param {RepairWork} work */
-export const reasonOf = ({ action }) => action.replace(/^not repeated: | \(add -\w+\)$/g, '');
-
 /**
  * Finds the work of a job in the plan for one firing. The plan can also cover other hosts that have a job of this name.
  * @param {RepairWork[]} work
  * @param {string} [node] where the firing has failed
  */
 export const workOn = (work, node) => work.find(({ state, host }) => state !== 'manual' && (!host || host === node));
-
-/**
- * Whether the user can still start a firing that a repair would leave alone, for example by typing its values.
- * @param {RepairWork|undefined} work absent if the firing has succeeded or was dismissed
- * @param {Job} job
- */
-export function needsPlainStart(work, job) {
-  if (work?.state === 'in-progress' || work?.state === 'repeating') {
-    const awaitsRetry = Boolean(job.retry ?? job.last_run?.retry_at);
-    return awaitsRetry && !activeRuns(job).some(({ firing }) => firing === work.first);
-  }
-  return work !== undefined && work.state !== 'ready' && work.state !== 'approval';
-}

@@ -288,6 +288,9 @@ export const calendarFile = async () =>
 export const preview = (query) => get(`schedule/next?${query}`);
 /** @param {string} name @returns {Promise<Why>} */
 export const why = (name) => get(jobPath(name, 'why', everywhere));
+/** The standing of one firing. @param {string} name @param {string} firing @param {string} node '' unless each node has its own firings @returns {Promise<Why>} */
+export const whyAt = (name, firing, node) =>
+  get(jobPath(name, 'why', [onNode(node), everywhere, `at=${encodeURIComponent(firing)}`].filter(Boolean).join('&')));
 /** @param {string} kinds separated by commas @returns {Promise<OpenProblem[]>} */
 export const openProblems = (kinds) => get(`problems?kind=${kinds}`);
 /** @returns {Promise<Cluster>} */

@@ -97,7 +97,7 @@ class ChainPage extends HTMLElement {
 
 /** The buttons that let a round continue. In a long chain, those of the step are far down the page. @param {Chain} chain */
 function mainButtons({ steps, firing = '' }) {
-  const step = steps.find((one) => stopped(one) && !one.approval) ?? steps.find(needsApproval) ?? steps.find(stopped);
+  const step = steps.find((one) => one.stopped && !one.approval) ?? steps.find(needsApproval) ?? steps.find(stopped);
   return (step ? offersOfStep(step, firing) : []).map((offer) =>
     offerButton(offer.kind === 'retry' ? { ...offer, label: `Retry from ${offer.job}` } : offer),
   );

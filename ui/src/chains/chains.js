@@ -27,7 +27,7 @@ export const isPolling = (step) => step.state === 'waiting' && step.run?.outcome
 export const pollingWords = ({ run }, now) => `not ready, polling until about ${when(run?.poll_until ?? now, now)}`;
 
 /** Whether a round cannot continue at this step without an operator. @param {Step} step */
-export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
+export const stopped = (step) => step.stopped ?? ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
 
 /** @param {Step} step @returns {Health} */
 export const stepLook = (step) =>

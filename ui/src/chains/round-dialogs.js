@@ -1,10 +1,12 @@
 // The dialogs that start a round of a chain, decide on one, or repeat a round or a firing.
 
-/** @import {Chain, Job, Parameter, Start, Step} from '../api/types.js' */
+/** @import {Chain, Condition, Job, Parameter, Start, Step} from '../api/types.js' */
 /** @import {Child} from '../lib/dom.js' */
 /** @import {Offer} from '../actions/offers.js' */
 /** @import {Shown} from '../actions/question.js' */
 import { startOnOwner } from '../actions/actions.js';
+import { commandLine } from '../actions/command-line.js';
+import { firingsText } from '../actions/undone.js';
 import { valuesOfRun } from '../actions/earlier-values.js';
 import { ParameterFields } from '../actions/parameter-fields.js';
 import { ask } from '../actions/question.js';
@@ -32,12 +34,14 @@ export function dateNote(job, firing) {
   );
 }
 
-/** Says how to run the firings that a start of the newest one leaves undone. @param {string} [first] @param {string} [command] */
-export const earlierFirings = (first, command = '') =>
-  first
+/** Says how to run the firings that a start of the newest one leaves undone. @param {Condition} [problem] */
+export const earlierFirings = (problem) =>
+  problem?.undone && problem.undone.count > 1
     ? [
-        paragraph(`Earlier firings stay undone. To run all firings since ${at(first)} in order, use the command line:`),
-        h('code', { class: 'command' }, isolated(command)),
+        paragraph(
+          `Earlier firings stay undone. To run ${firingsText(problem.undone, store.now())} in order, use this command:`,
+        ),
+        commandLine(problem.command),
       ]
     : [];
 
@@ -120,7 +124,7 @@ export function askRetry({ job, firing, from }) {
 }
 
 /** Asks before a past firing runs. @param {Offer & {kind: 'rerun'}} offer */
-export function askRerun({ job: name, firing, again, node = '', run, first, command }) {
+export function askRerun({ job: name, firing, again, node = '', run, problem }) {
   const title = `Run ${name}${again ? ' again' : ''}?`;
   return ask({ job: name, title, testid: 'rerun-dialog', submit: 'Run', failed }, async () => {
     const job = await api.job(name);
@@ -133,7 +137,8 @@ export function askRerun({ job: name, firing, again, node = '', run, first, comm
       paragraph(`Runs the firing of ${at(firing)}${host && ` on ${host}`}.`),
       dateNote(job, firing),
       repeatWarning(step),
-      ...earlierFirings(first, command),
+      job.polls && paragraph('This checks only once. It does not keep polling if the answer is "not yet".', 'remark'),
+      ...earlierFirings(problem),
     ];
     return withValues(content, job.parameters ?? [], fields, (values) => {
       const start = (/** @type {string} */ on) =>

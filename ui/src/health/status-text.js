@@ -130,6 +130,7 @@ const problemWords = {
   interrupted: 'A run may still be in progress',
   lost: 'A run was lost',
   unaccounted: 'A firing has no record',
+  undone: 'Earlier firings are undone',
   stopped: 'Will not run',
   failing: 'Failed',
   missed: 'Missed',
@@ -142,15 +143,13 @@ const problemWords = {
  * @param {Condition} problem
  * @param {number} now
  */
-function problemSentence(job, { kind, code = '', node, detail: text, command = '' }, now) {
+function problemSentence(job, { kind, code = '', node, until, remedy }, now) {
   const isRepairedAlone = job.last_run?.outcome === 'success' && !job.last_run.firing;
-  if (kind === 'failing' && isRepairedAlone && command.startsWith('yacron2 chain retry ')) {
+  if (kind === 'failing' && isRepairedAlone && remedy?.action === 'chain retry') {
     return 'A manual run has succeeded, but the round has not continued.';
   }
-  // The deadline of lostAfter is at the end of the detail, which a row of the list cuts off.
-  const deadline = code === 'interrupted' && /given up at ([\d-]+) ([\d:]+Z)/.exec(text);
-  if (deadline) {
-    return `Its run will be given up at ${when(`${deadline[1]}T${deadline[2]}`, now, true)}.`;
+  if (code === 'interrupted' && until) {
+    return `Its run will be given up at ${when(until, now, true)}.`;
   }
   const everywhere = kind === 'stopped' && runsNowhere(job);
   const where = node && !everywhere ? ` on ${node}` : '';
@@ -175,6 +174,10 @@ function missedSentence(job, now) {
   return `${missed} at ${when(firing ?? at, now)}.`;
 }
 
+/** Describes the backlog of a job, or returns ''. @param {Job} job @param {number} now */
+const owedSentence = ({ owed, after }, now) =>
+  owed && !after ? `${count(owed.count, 'firing')} waiting to run since ${when(owed.first, now)}.` : '';
+
 /**
  * The state of a job in one or two sentences.
  * @param {Job} job
@@ -196,7 +199,7 @@ function problemOrState(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
     const hangs = ['overdue', 'long-running'].includes(problem.kind) && activeRuns(job).length > 0;
-    return `${problemSentence(job, problem, now)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
+    return `${problemSentence(job, problem, now)} ${hangs ? runningSentence(job, now) : missedSentence(job, now) || owedSentence(job, now)}`.trimEnd();
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
   return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
@@ -285,9 +288,7 @@ function state(job, now) {
       if (condition(job, 'waiting') && !job.waiting) {
         return pollingSentence(job, now);
       }
-      return job.waiting
-        ? `Waiting for a slot: ${job.waiting}.`
-        : `${count(job.owed?.count ?? 1, 'firing')} waiting to run since ${when(job.owed?.first ?? now, now)}.`;
+      return job.waiting ? `Waiting for a slot: ${job.waiting}.` : owedSentence(job, now);
     case 'blocked':
       return blockedSentence(job, now);
     case 'approval':

@@ -145,8 +145,7 @@ test('a blocked step is not described by its last success', () => {
 });
 
 test('the deadline of lostAfter is in local time', () => {
-  const text = 'the run that began at 2026-10-13 06:40:00Z; the run will be given up at 2026-10-13 06:43:15Z';
-  const backup = withCondition({ kind: 'failing', code: 'interrupted', run_id: 'r', detail: text });
+  const backup = withCondition({ kind: 'failing', code: 'interrupted', run_id: 'r', until: '2026-10-13T06:43:15Z' });
   assert.equal(sentence(backup, now), 'Its run will be given up at 08:43:15.');
 });
 

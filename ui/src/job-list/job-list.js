@@ -18,8 +18,7 @@ import { byHost, orders, sorted } from './job-order.js';
 import { ChainRow, FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { roleOf } from '../cluster/members.js';
 import { openMitigation } from '../actions/bulk-dialog.js';
-import { openOnce } from '../actions/perform.js';
-import { openPlan } from '../actions/plan-view.js';
+import { ListPlan } from '../actions/plan-view.js';
 import { undoneOf } from '../actions/undone.js';
 import { openTail } from '../output/multi-tail.js';
 import { stopsCluster } from '../health/node-problems.js';
@@ -130,13 +129,14 @@ export class JobList extends HTMLElement {
     title: 'Start or cancel the failing jobs in the list, one by one',
     'data-testid': 'mitigate-button',
   });
-  #repair = button('Repair …', () => openOnce(() => openPlan(this.#selection())), {
+  #repair = button('Repair …', () => this.#plan.open(this.#selection()), {
     title: 'Show the plan for the failed and missed firings of the listed jobs',
     'data-testid': 'plan-button',
   });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new OutputSearch();
+  #plan = new ListPlan();
 
   connectedCallback() {
     this.append(

@@ -31,6 +31,7 @@ export class JobButtons {
   });
   #extraRun = this.#buttonFor('extra', 'Run now', { class: 'operates', 'data-testid': 'extra-run-button' });
   #dismiss = this.#buttonFor('dismiss', 'Dismiss …', { class: 'operates', 'data-testid': 'dismiss-button' });
+  #giveUp = this.#buttonFor('giveUp', 'Give up the run …', { class: 'operates' });
   #form = button('Run on …', () => this.#openForm(), { class: 'operates', 'data-testid': 'start-button' });
   #pauseItem = button('Pause', () => this.#pauseOrResume(), { class: 'operates' });
 
@@ -48,6 +49,7 @@ export class JobButtons {
       this.#pauseItem,
       button('Silence', () => askSilence(this.#page.job), { class: 'operates', 'data-testid': 'silence-button' }),
       this.#dismiss,
+      this.#giveUp,
       button('Copy link', () => this.#page.copyLink()),
       button('Copy command', () => void actions.copy(this.#job?.command ?? '', 'the command')),
     ),
@@ -79,14 +81,14 @@ export class JobButtons {
   /** @param {Entry} entry @param {Offers} [offers] absent while the run in the address is unknown */
   draw({ job, paused }, offers) {
     this.#offers = offers;
-    const { main, reject, extra, dismiss, stop } = offers ?? {};
+    const { main, reject, extra, dismiss, giveUp, stop } = offers ?? {};
     const canRun = job.enabled && Boolean(job.command || job.remote);
 
     setText(this.#main, main?.label ?? 'Run now');
     this.#main.className = `primary ${main?.kind === 'decide' ? 'approves' : 'operates'}`;
     this.#main.dataset['testid'] = `${main?.kind ?? 'no'}-button`;
     const kind = main?.kind === 'repair' ? main.otherwise.kind : main?.kind;
-    this.#main.disabled = !main || (kind !== 'decide' && kind !== 'retry' && !canRun);
+    this.#main.disabled = !main || (['run', 'rerun', 'round'].includes(kind ?? '') && !canRun);
     this.element.classList.toggle('not-covered', !store.mayOperateOn(job.name));
     this.#reject.hidden = !reject;
     const mayChangePause = !paused || actions.mayResume(job);
@@ -100,7 +102,8 @@ export class JobButtons {
     setText(this.#extraRun, extra?.label ?? '');
     // With parameters, the other button already opens the form.
     this.#form.hidden = !canRun || job.parameters !== undefined || store.cluster?.backend !== 'gossip';
-    this.#dismiss.hidden = !dismiss;
+    this.#dismiss.hidden = !dismiss || main?.kind === 'dismiss';
+    this.#giveUp.hidden = !giveUp;
     this.#stop.disabled = !stop;
 
     const look = [job.name, main?.label, main && 'firing' in main && main.firing, paused].join();

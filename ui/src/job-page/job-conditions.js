@@ -1,6 +1,7 @@
 // What the agent has found about a job, with the run that caused it and the command that ends it.
 
 /** @import {Condition} from '../api/types.js' */
+import { commandLine } from '../actions/command-line.js';
 import { runAddress } from '../routing/fragments.js';
 import { h, isolated } from '../lib/dom.js';
 import { count, when } from '../lib/format.js';
@@ -20,21 +21,15 @@ const streak = ({ failures = 0, since }, now) =>
 export function conditionLines(job, conditions, now, shownRun) {
   // The head of the page describes a single problem.
   const several = conditions.filter(({ kind }) => kind in problemLooks || kind === 'blocked').length > 1;
-  return conditions.map((condition) => {
+  return conditions.flatMap((condition, i) => {
     const { kind, detail, node, run_id: run, blocks, advice, command, silenced, error_line: line } = condition;
     const finding = several
       ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}${line ? `: ${line}` : ''}.`
       : '';
     const link =
       run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
-    return h(
-      'p',
-      {},
-      isolated(finding + streak(condition, now) + heldUp(blocks)),
-      ' ',
-      link,
-      ` ${advice}: `,
-      h('code', {}, isolated(command)),
-    );
+    const text = [isolated(finding + streak(condition, now) + heldUp(blocks)), ' ', link];
+    const isRepeated = conditions.slice(0, i).some((other) => other.command === command);
+    return isRepeated ? [h('p', {}, ...text)] : [h('p', {}, ...text, ` ${advice}:`), commandLine(command)];
   });
 }

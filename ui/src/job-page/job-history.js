@@ -66,12 +66,11 @@ class JobHistory extends HTMLElement {
   async #page(query) {
     query.delete('span');
     Object.entries(recordsOf(this.#job)).forEach(([name, value]) => query.set(name, value));
-    const page = await api.history(query);
-    return {
-      rows: page.runs.map((record) => recordCells(record, this.#job)),
-      next: page.next_cursor,
-      note: pageNote(page, query),
-    };
+    const job = store.entries.get(this.#job)?.job;
+    const [page, why] = await Promise.all([api.history(query), job && api.why(job.name)]);
+    const perHost = job !== undefined && store.everywhere(job);
+    const rows = page.runs.map((record) => recordCells(record, this.#job, why && dismissalIn(why, record, perHost)));
+    return { rows, next: page.next_cursor, note: pageNote(page, query) };
   }
 
   #drawPlot() {
@@ -82,6 +81,19 @@ class JobHistory extends HTMLElement {
       warning(notice),
     ]);
   }
+}
+
+/**
+ * The dismissal that has settled the firing of a record, if the agent lists it among the recent standings.
+ * @param {import('../api/types.js').Why} why
+ * @param {import('../api/types.js').RunRecord} record
+ * @param {boolean} perHost whether the standings cover only the node that has answered
+ */
+function dismissalIn({ standings = [], node: answering }, { run, missed }, perHost) {
+  const { firing, node } = run ?? missed ?? {};
+  const at = Date.parse(firing ?? '');
+  const standing = standings.find(({ first, last }) => Date.parse(first) <= at && at <= Date.parse(last));
+  return perHost && node !== answering ? undefined : standing?.dismissal;
 }
 
 /** @param {URLSearchParams} query */

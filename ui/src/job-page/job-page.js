@@ -2,7 +2,7 @@
 // that works on every node.
 
 /** @import {Entry} from '../state/store.js' */
-/** @import {Chain, Job, Pause, Run, Runs} from '../api/types.js' */
+/** @import {Chain, Dismissal, Job, Pause, Run, Runs} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
 import { chainAddress, jobAddress, runAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
@@ -15,12 +15,14 @@ import {
   healthOfOutcome,
   nextAttempt,
   pausesOf,
+  problemsOf,
   unusual,
   usual,
 } from '../health/job-health.js';
 import { offersFor } from '../actions/offers.js';
 import { JobPlan } from '../actions/plan-view.js';
-import { dismissalItem } from './dismissals.js';
+import { undoneText } from '../actions/undone.js';
+import { dismissalItem, dismissalOf } from './dismissals.js';
 import { JobButtons } from './job-buttons.js';
 import { namesakes, namesakesSentence, namesakesTable } from './namesakes.js';
 import { roundValues } from '../chains/round-values.js';
@@ -75,14 +77,13 @@ export class JobPage extends HTMLElement {
   #subject = new Resource({ ask: () => this.#loadSubject(), changed: () => this.#draw(), isShown: () => !this.hidden });
   /** The list of jobs does not contain their routes. */
   #details = new Resource({ ask: api.job, changed: () => this.#draw(), isShown: () => !this.hidden });
-  /** A dismissal may explain why a failed run is not a problem. */
-  #why = new Resource({ ask: api.why, changed: () => this.#draw(), isShown: () => !this.hidden });
 
   #where = h('span', {}, isolated(''));
   #sign = h('span', { class: 'sign' });
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
+  #progress = h('p', { class: 'remark', hidden: true, 'data-testid': 'repair-progress' }, isolated(''));
   #buttons = new JobButtons(this);
   #values = h('div', { class: 'round-values' });
   #namesakes = h('div', { class: 'namesakes', 'data-testid': 'namesakes' });
@@ -137,6 +138,7 @@ export class JobPage extends HTMLElement {
         this.#where,
       ),
       h('div', { class: 'title' }, this.#sign, this.#name),
+      this.#progress,
       this.#lead,
       this.#error,
       this.#buttons.element,
@@ -177,7 +179,6 @@ export class JobPage extends HTMLElement {
     if (job === '') {
       this.#recent.update('');
       this.#details.update('');
-      this.#why.update('');
       this.#plan.update();
       this.#subject.update('');
       this.#views.output.setAttribute('job', '');
@@ -254,7 +255,6 @@ export class JobPage extends HTMLElement {
     }
     this.#recent.update(there ? this.job : '');
     this.#details.update(there ? this.job : '');
-    this.#why.update(there?.health === 'over' && this.section !== 'why' ? this.job : '');
     this.#plan.update(there?.job);
     this.#subject.update(readable ? JSON.stringify([this.job, this.run]) : '');
     if (!readable || this.section !== 'output') {
@@ -264,8 +264,8 @@ export class JobPage extends HTMLElement {
   }
 
   /**
-   * Loads the run that is shown, and the round that waits for the decision which the page offers.
-   * @returns {Promise<{named: Any|null|undefined, awaited: Chain|null}>}
+   * Loads the run that is shown, its dismissal, and the round that waits for the decision which the page offers.
+   * @returns {Promise<{named: Any|null|undefined, awaited: Chain|null, dismissal?: Dismissal}>}
    */
   async #loadSubject() {
     const { job: name, run: selected } = this;
@@ -278,7 +278,13 @@ export class JobPage extends HTMLElement {
       location.replace(runAddress(onItsHost, id));
     }
     const round = job?.awaiting?.find((firing) => !selected || firing === named?.firing);
-    return { named, awaited: round ? await api.chain(name, round) : null };
+    const isProblem = job && problemsOf(job).some((problem) => problem.run_id === id);
+    const mayBeDismissed = job && named?.outcome && named.outcome !== 'success' && !isProblem;
+    return {
+      named,
+      awaited: round ? await api.chain(name, round) : null,
+      dismissal: mayBeDismissed ? await dismissalOf(job, named) : undefined,
+    };
   }
 
   /** @param {Job} [job] @returns {Any[]} */
@@ -331,6 +337,7 @@ export class JobPage extends HTMLElement {
         /** @type {Element} */ (this.#lead.firstElementChild),
         store.loaded && !store.omits(this.job) ? `${ended || ''} ${absence}` : 'Loading …',
       );
+      this.#progress.hidden = true;
       redraw(this.#facts, run, () => pairs(runFacts(run)));
       return;
     }
@@ -356,10 +363,13 @@ export class JobPage extends HTMLElement {
     const message = plain(older ? explanation(run, job) : notStored || active ? '' : detail(job) || awaitedThing(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
+    const progress = this.run ? '' : repairProgress(job, this.#runs?.runs.at(-1), now);
+    this.#progress.hidden = progress === '';
+    setText(/** @type {Element} */ (this.#progress.firstElementChild), progress);
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
     this.#drawPauses(entry, now);
     drawSilencesOf(this.#silences, job);
-    const dismissal = this.#why.answer?.dismissals?.at(-1);
+    const dismissal = this.#subject.answer?.dismissal;
     this.#dismissed.hidden = !dismissal;
     redraw(this.#dismissed, [dismissal], () => [dismissal && dismissalItem(dismissal, now)]);
     const conditions = job.health?.conditions ?? [];
@@ -406,6 +416,21 @@ async function findRun(job, id, known) {
       (error) => (error.status === 404 ? null : Promise.reject(error)),
     )
   );
+}
+
+/**
+ * After a successful repair, the page shows the next failure. This says so, or returns '' if it does not apply.
+ * @param {Job} job
+ * @param {Run|undefined} newest the run that has ended last
+ * @param {number} now
+ */
+function repairProgress(job, newest, now) {
+  const remaining = undoneText(job, now);
+  if (newest?.outcome !== 'success' || !newest.firing || !remaining) {
+    return '';
+  }
+  const where = store.everywhere(job) ? ` on ${newest.node}` : '';
+  return `The firing of ${format.when(newest.firing, now)}${where} succeeded at ${format.when(newest.finished_at, now)}. Still undone: ${remaining}.`;
 }
 
 /** Where a job runs, unless the sentence about its failure already says so. @param {Entry} entry */

@@ -34,13 +34,14 @@ export const recordHeads = ['Time', 'Result', 'Duration', 'Node', 'Started by', 
 /**
  * @param {RunRecord} record
  * @param {string} job its present name in the dashboard
+ * @param {import('../api/types.js').Dismissal} [dismissal] the one that has settled its firing
  * @returns {Child[]}
  */
-export function recordCells({ status, time, run, missed }, job) {
+export function recordCells({ status, time, run, missed }, job, dismissal) {
   const at = when(time, store.now(), true);
   const firings = missed?.count ?? 1;
   const times = firings > 1 ? ` ${firings} times` : '';
-  const result = labelled(healthOfOutcome(status), resultName(status) + times);
+  const result = labelled(healthOfOutcome(status), resultName(status) + times + (dismissal ? ', dismissed' : ''));
   if (!run) {
     const due = h('span', { title: utc(time) }, at);
     return [due, result, null, isolated(missed?.node ?? ''), null, isolated(missed?.reason ?? '')];

@@ -51,14 +51,15 @@ class HeaderBar extends HTMLElement {
   #clock = h('time', { class: 'clock mono dim', title: "The agent's clock" });
   #userName = isolated('');
   #user = h('span', { class: 'user dim', hidden: true }, 'Signed in as ', this.#userName);
-  #scope = h('span', { class: 'dim', hidden: true });
+  #scope = h('span', { class: 'scope dim', hidden: true });
   #token = button('API token', () => askToken(), { hidden: true });
 
   connectedCallback() {
     this.append(
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
       h('nav', { class: 'views', 'aria-label': 'Pages' }, ...this.#views),
-      h('div', { class: 'state' }, indicators(), this.#user, this.#scope, this.#light, this.#clock),
+      this.#scope,
+      h('div', { class: 'state' }, indicators(), this.#user, this.#light, this.#clock),
       ...menu(
         'menu',
         'Menu',

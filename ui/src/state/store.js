@@ -420,7 +420,7 @@ class Store {
 
   /**
    * Fetches jobs that are past their due time. A skipped firing has no event, so they would
-   * otherwise appear due until the next full fetch.
+   * otherwise appear due until the next full fetch. No event says what waits for a slot or for a silent node either.
    */
   #overdue() {
     if (this.link !== 'live' || this.notReady || Date.now() - this.#overdueAt < overdueEvery) {
@@ -428,7 +428,10 @@ class Store {
     }
     const now = this.now() - overdueEvery / 2;
     const names = this.list()
-      .filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now))
+      .filter(
+        ({ job, nextAt }) =>
+          job.waiting || job.running_on?.some((run) => run.unreachable) || (nextAt !== null && nextAt < now),
+      )
       .map(({ job }) => job.name);
     if (names.length > 0) {
       this.#overdueAt = Date.now();
