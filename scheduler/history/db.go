@@ -49,6 +49,7 @@ type DB struct {
 	limits      Limits
 	records     *recordSet
 	annotations annotations
+	silences    *decisionList[Silence]
 	starting    map[string]*Run // by ID; see AddStarting
 	unreported  map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
 	replayed    []Record        // the records of the previous agent's log, until Feed
@@ -72,6 +73,8 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 		changes: c, limits: limits, records: newRecordSet(c, annotations, limits), annotations: annotations,
 		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
+	h.silences = &decisionList[Silence]{kv: h.LocalKV, name: silencesValue}
+	h.Pauses.planned = &decisionList[PlannedPeriod]{kv: h.LocalKV, name: plannedValue}
 	h.Replica = &Replica{changes: c, records: h.records, annotations: h.annotations, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
 	return h
 }

@@ -81,7 +81,8 @@ func (h *DB) load(tx *bolt.Tx) error {
 	if err != nil {
 		return err
 	}
-	h.Planned().load()
+	h.Pauses.planned.load()
+	h.silences.load()
 	h.loadNames()
 	meta := bucket(tx, bucketMeta)
 	w := h.writer

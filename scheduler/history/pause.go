@@ -75,7 +75,7 @@ type Pauses struct {
 	machine  nameIndex                    // the entries of the machine's crontabs
 	labels   map[string]map[string]string // see SetLabels
 	lastEdit CrontabEdit
-	planned  []PlannedPeriod // see Planned; never changed in place
+	planned  *decisionList[PlannedPeriod] // see Planned; never changed in place
 }
 
 // pauseKept is how long the ended pauses of a removed job are kept. It equals the maximum length of a pause, so a
@@ -187,7 +187,7 @@ func (s *Pauses) of(job string) (Pause, bool) {
 // current is of while mu is held.
 func (s *Pauses) current(job string) (Pause, bool) {
 	p, ok := s.own[job]
-	if len(s.cluster)+len(s.planned) == 0 || ok && p.Active(s.now()) {
+	if len(s.cluster)+len(s.planned.items) == 0 || ok && p.Active(s.now()) {
 		return p, ok
 	}
 	if shared, found := s.everywhere(job, s.labels[job]); found {

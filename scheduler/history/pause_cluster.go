@@ -12,8 +12,7 @@ import (
 // ClusterPause is the newest decision on whether a job is paused on all nodes.
 type ClusterPause struct {
 	Pause
-	// Revision is a hybrid clock: the time of the decision in Unix milliseconds, or the previous revision plus one if
-	// that is higher. The newer decision thus wins even if its node did not know the older decision.
+	// Revision orders the decisions; see revisionAt.
 	Revision uint64 `json:"revision"`
 	Over     bool   `json:"over,omitempty"`
 	// Earlier has up to earlierKept decisions that this one replaced, oldest first. A node that was away
@@ -126,8 +125,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	err := s.change(func() {
 		pause = s.currentEntries().resolve(pause)
 		known, ok := s.cluster[pause.key()]
-		revision := max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli())))
-		p = ClusterPause{Pause: pause, Revision: revision, Over: over}
+		p = ClusterPause{Pause: pause, Revision: revisionAt(pause.Since, known.Revision), Over: over}
 		if ok {
 			p = p.replacing(known)
 		}
@@ -150,21 +148,17 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 		for _, p := range pauses {
 			p.Pause = s.currentEntries().resolve(p.Pause)
 			p.Earlier = tail(p.Earlier, earlierKept)
-			switch known, ok := s.cluster[p.key()]; {
-			case !ok && s.obsolete(p):
-				continue
-			case !ok:
-			case p.compare(known) > 0:
-				p = p.replacing(known)
-			default:
-				p = known.replacing(p)
-				if !slices.Equal(p.Earlier, known.Earlier) {
-					s.apply(p)
-				}
-				continue
+			known, isKnown := s.cluster[p.key()]
+			isNews := !isKnown && !s.obsolete(p)
+			if isKnown {
+				p, isNews = newerOf(known, p)
 			}
-			s.apply(p)
-			news = append(news, p)
+			if isNews || isKnown && !slices.Equal(p.Earlier, known.Earlier) {
+				s.apply(p)
+			}
+			if isNews {
+				news = append(news, p)
+			}
 		}
 	})
 	return news

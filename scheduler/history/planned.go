@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -63,9 +62,29 @@ func (p PlannedPeriod) SameSubject(q PlannedPeriod) bool {
 
 func (p PlannedPeriod) isSame(q PlannedPeriod) bool { return p.SameSubject(q) && p.From.Equal(q.From) }
 
-// compare orders decisions in the same way on all nodes, the oldest first.
 func (p PlannedPeriod) compare(q PlannedPeriod) int {
-	return cmp.Or(cmp.Compare(p.Revision, q.Revision), p.Until.Compare(q.Until), cmp.Compare(p.By, q.By), cmp.Compare(p.Note, q.Note))
+	return cmp.Or(cmp.Compare(p.Revision, q.Revision), p.Until.Compare(q.Until), cmp.Compare(p.By, q.By), cmp.Compare(p.Note, q.Note),
+		q.From.Compare(p.From), cmp.Compare(q.Kind, p.Kind), cmp.Compare(q.Match, p.Match), cmp.Compare(q.Node, p.Node))
+}
+
+func (p PlannedPeriod) replacing(older PlannedPeriod) PlannedPeriod {
+	if older.relevantUntil().After(p.relevantUntil()) {
+		p.KeepUntil = older.relevantUntil()
+	}
+	return p
+}
+
+// rank gives the order of Planned.All. Past pauses are kept for a while, because their firings must not be caught up.
+func (p PlannedPeriod) rank(now time.Time) int {
+	switch {
+	case !p.IsOver(now):
+		return 0
+	case p.IsBinding(now):
+		return 1
+	case p.Kind == PlannedPause && p.HasBegun(now) && now.Sub(p.Until) < pauseKept:
+		return 2
+	}
+	return forgotten
 }
 
 // relevantUntil returns until when a node that lacks the decision could act differently.
@@ -74,12 +93,8 @@ func (p PlannedPeriod) relevantUntil() time.Time { return timing.Later(p.Until, 
 // IsBinding reports whether the period is not over, or was cut short and would otherwise not be over.
 func (p PlannedPeriod) IsBinding(now time.Time) bool { return now.Before(p.relevantUntil()) }
 
-const (
-	// plannedValue names the list of decisions in LocalKV.
-	plannedValue = "planned periods"
-	// plannedKept is the maximum length of that list.
-	plannedKept = 500
-)
+// plannedValue names the list of decisions in LocalKV.
+const plannedValue = "planned periods"
 
 // Planned stores the decisions of all nodes on planned periods.
 type Planned struct {
@@ -90,17 +105,12 @@ type Planned struct {
 // Planned returns the part of the DB that stores planned periods.
 func (h *DB) Planned() Planned { return Planned{h.Pauses, h.LocalKV} }
 
-// load must be called once, after LocalKV has been read.
-func (s Planned) load() {
-	_ = json.Unmarshal(s.kv.byName[plannedValue], &s.pauses.planned) // Other nodes replace a damaged list.
-}
-
 // All returns the decisions that other nodes need: first the periods that are not over, then the periods that were cut
 // short, and then the past ones. The result must not be changed.
 func (s Planned) All() []PlannedPeriod {
 	s.pauses.mu.RLock()
 	defer s.pauses.mu.RUnlock()
-	return relevantPeriods(slices.Clone(s.pauses.planned), s.pauses.now())
+	return s.pauses.planned.all()
 }
 
 // Open returns the periods that are in effect or lie ahead, by their start. Match has the job's present name.
@@ -108,7 +118,7 @@ func (s Planned) Open() (open []PlannedPeriod) {
 	s.pauses.mu.RLock()
 	defer s.pauses.mu.RUnlock()
 	now := s.pauses.now()
-	for _, p := range s.pauses.planned {
+	for _, p := range s.pauses.planned.items {
 		if !p.IsOver(now) {
 			p.Match = s.pauses.presentMatch(&p)
 			open = append(open, p)
@@ -124,7 +134,7 @@ func (s Planned) Open() (open []PlannedPeriod) {
 func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 	err := s.pauses.change(func() {
 		now := s.pauses.now().UTC()
-		p.At, p.Until, p.Revision = now, timing.Later(p.From, p.Until), uint64(max(0, now.UnixMilli()))
+		p.At, p.Until, p.Revision = now, timing.Later(p.From, p.Until), revisionAt(now, 0)
 		p.EntryID, p.KeepUntil = "", time.Time{}
 		if p.IsOver(now) { // The decision must fit into the room of the period that it ends.
 			p.Note, p.By = "", ""
@@ -132,13 +142,13 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 		if entry := s.pauses.currentEntries().byName[p.Match]; entry != nil && !p.Pattern {
 			p.EntryID = entry.ID
 		}
-		for _, known := range s.pauses.planned {
+		for _, known := range s.pauses.planned.items {
 			shown := known
 			shown.Match = s.pauses.presentMatch(&known)
 			if shown.isSame(p) { // The job may have been renamed since.
 				p.Match, p.EntryID, p.At = known.Match, known.EntryID, known.At
-				p.Revision = max(p.Revision, known.Revision+1)
-				p.KeepUntil = known.relevantUntil()
+				p.Revision = revisionAt(now, known.Revision)
+				p = p.replacing(known)
 				break
 			}
 		}
@@ -149,61 +159,16 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 
 // Merge applies the decisions of another node, and reports whether anything has changed.
 func (s Planned) Merge(decisions []PlannedPeriod) (changed bool) {
-	_ = s.pauses.change(func() { changed = s.add(decisions[:min(len(decisions), plannedKept)]...) }) // A closed DB ignores them.
+	_ = s.pauses.change(func() { changed = s.add(decisions...) }) // A closed DB ignores them.
 	return changed
 }
 
-// add stores decisions. Of two decisions on the same period, the newer one takes precedence; mu is held.
+// add stores decisions; mu is held.
 func (s Planned) add(decisions ...PlannedPeriod) (changed bool) {
-	list := slices.Clone(s.pauses.planned)
-	for _, p := range decisions {
-		i := slices.IndexFunc(list, p.isSame)
-		if i < 0 {
-			list = append(list, p)
-			continue
-		}
-		keepUntil := timing.Later(p.relevantUntil(), list[i].relevantUntil())
-		if p.compare(list[i]) > 0 {
-			list[i] = p
-		}
-		if keepUntil.After(list[i].Until) {
-			list[i].KeepUntil = keepUntil
-		}
+	if changed = s.pauses.planned.add(decisions...); changed {
+		s.pauses.touch(AllNodes, AllJobs)
 	}
-	list = relevantPeriods(list, s.pauses.now())
-	isEqual := func(a, b PlannedPeriod) bool {
-		return a.isSame(b) && a.compare(b) == 0 && a.KeepUntil.Equal(b.KeepUntil)
-	}
-	if slices.EqualFunc(list, relevantPeriods(slices.Clone(s.pauses.planned), s.pauses.now()), isEqual) {
-		return false
-	}
-	data, _ := json.Marshal(list) // never fails
-	s.kv.set(plannedValue, data)
-	s.pauses.planned = list
-	s.pauses.touch(AllNodes, AllJobs)
-	return true
-}
-
-// relevantPeriods returns at most plannedKept decisions, in the order of Planned.All. Past pauses are kept for a while,
-// because their firings must not be caught up.
-func relevantPeriods(list []PlannedPeriod, now time.Time) []PlannedPeriod {
-	list = slices.DeleteFunc(list, func(p PlannedPeriod) bool {
-		isPastPause := p.Kind == PlannedPause && p.HasBegun(now) && now.Sub(p.Until) < pauseKept
-		return !p.IsBinding(now) && !isPastPause
-	})
-	rank := func(p PlannedPeriod) int {
-		switch {
-		case !p.IsOver(now):
-			return 0
-		case p.IsBinding(now):
-			return 1
-		}
-		return 2
-	}
-	slices.SortFunc(list, func(a, b PlannedPeriod) int {
-		return cmp.Or(rank(a)-rank(b), b.compare(a), a.From.Compare(b.From), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Match, b.Match), cmp.Compare(a.Node, b.Node))
-	})
-	return list[:min(len(list), plannedKept)]
+	return changed
 }
 
 // presentMatch returns the Match of a period after the renames since the period was planned; mu is held.
@@ -219,8 +184,8 @@ func (s *Pauses) presentMatch(p *PlannedPeriod) string {
 // begunPauses returns the planned pauses that have begun, and that cover a job. They may be over; mu is held.
 func (s *Pauses) begunPauses(job string, labels map[string]string) (begun []ClusterPause) {
 	now := s.now()
-	for i := range s.planned {
-		p := &s.planned[i]
+	for i := range s.planned.items {
+		p := &s.planned.items[i]
 		if p.Kind != PlannedPause || !p.HasBegun(now) {
 			continue
 		}
@@ -235,7 +200,7 @@ func (s *Pauses) begunPauses(job string, labels map[string]string) (begun []Clus
 
 // plannedPauseHasBegun reports whether a planned pause has begun after an instant; mu is held.
 func (s *Pauses) plannedPauseHasBegun(after, now time.Time) bool {
-	return slices.ContainsFunc(s.planned, func(p PlannedPeriod) bool {
+	return slices.ContainsFunc(s.planned.items, func(p PlannedPeriod) bool {
 		return p.Kind == PlannedPause && p.From.After(after) && p.HasBegun(now)
 	})
 }

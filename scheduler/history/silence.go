@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -25,7 +24,7 @@ type Silence struct {
 	// EntryID is set if Match was the name of a crontab entry. The silence then follows the entry when its name changes.
 	EntryID string `json:"entry,omitempty"`
 
-	// Revision orders the decisions, like ClusterPause.Revision.
+	// Revision orders the decisions; see revisionAt.
 	Revision uint64 `json:"revision"`
 	// KeepUntil is set if the decision replaced a silence that would have lasted longer. The decision is stored until
 	// then, so that a node that was away cannot bring the replaced silence back.
@@ -43,10 +42,22 @@ func (s Silence) SameSubject(other Silence) bool {
 	return cmp.Or(s.EntryID, s.Match) == cmp.Or(other.EntryID, other.Match) && s.Node == other.Node
 }
 
-// compare orders decisions in the same way on all nodes, the oldest first.
+func (s Silence) isSame(other Silence) bool { return s.SameSubject(other) }
+
 func (s Silence) compare(other Silence) int {
-	return cmp.Or(cmp.Compare(s.Revision, other.Revision), s.Until.Compare(other.Until),
-		cmp.Compare(s.By, other.By), cmp.Compare(s.Note, other.Note))
+	return cmp.Or(cmp.Compare(s.Revision, other.Revision), s.Until.Compare(other.Until), cmp.Compare(s.By, other.By),
+		cmp.Compare(s.Note, other.Note), cmp.Compare(other.Match, s.Match), cmp.Compare(other.Node, s.Node))
+}
+
+// rank puts the silences that are in effect before those that have ended.
+func (s Silence) rank(now time.Time) int {
+	switch {
+	case s.Active(now):
+		return 0
+	case now.Before(s.expiry()):
+		return 1
+	}
+	return forgotten
 }
 
 // expiry returns when the decision can be forgotten.
@@ -60,29 +71,28 @@ func (s Silence) replacing(older Silence) Silence {
 	return s
 }
 
-const (
-	// silencesValue names the list of decisions in LocalKV.
-	silencesValue = "silences"
-	// silencesKept is the maximum length of that list.
-	silencesKept = 500
-)
+// silencesValue names the list of decisions in LocalKV.
+const silencesValue = "silences"
 
 // Silences stores the decisions of all nodes on silences.
 type Silences struct {
 	kv      *LocalKV
+	list    *decisionList[Silence]
 	entries func() *entryIndex
 	planned Planned
 }
 
 // Silences returns the part of the DB that stores silences.
 func (h *DB) Silences() Silences {
-	return Silences{kv: h.LocalKV, entries: h.currentEntries, planned: h.Planned()}
+	return Silences{kv: h.LocalKV, list: h.silences, entries: h.currentEntries, planned: h.Planned()}
 }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
 // group begins with its newest decision.
 func (s Silences) All() []Silence {
-	return s.relevant(decodeSilences(s.kv.Get(silencesValue)))
+	s.kv.mu.RLock()
+	defer s.kv.mu.RUnlock()
+	return s.list.all()
 }
 
 // InEffect is like Active, and also returns the planned silences that are in effect. A pattern that covers a renamed
@@ -163,17 +173,14 @@ func (s Silences) storedMatch(decision Silence) string {
 // MoveTo applies all silences that name a node to the given node. A single agent calls it, because its host name may
 // have changed.
 func (s Silences) MoveTo(node string) {
-	if len(s.All()) == 0 {
-		return
-	}
-	_ = s.update(func(list []Silence) (moved []Silence) { // fails only after Close
-		for _, silence := range list {
-			if silence.Node != "" {
-				silence.Node = node
+	_ = s.kv.change(func() { // It fails only after Close.
+		moved := s.list.all()
+		for i := range moved {
+			if moved[i].Node != "" {
+				moved[i].Node = node
 			}
-			moved = withSilence(moved, silence)
 		}
-		return moved
+		s.list.replace(withDecisions(nil, moved))
 	})
 }
 
@@ -182,78 +189,23 @@ func (s Silences) MoveTo(node string) {
 func (s Silences) Set(decision Silence) (Silence, error) {
 	decision.EntryID = s.entryIDOf(decision)
 	decision.Match = s.storedMatch(decision)
-	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
 	if decision.Until.IsZero() { // The decision must fit into the room of the silence that it ends.
 		decision.Note, decision.By = "", ""
 	}
-	err := s.update(func(list []Silence) []Silence {
-		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {
-			decision.Revision = max(decision.Revision, list[i].Revision+1)
-			decision = decision.replacing(list[i])
+	err := s.kv.change(func() {
+		var known Silence
+		if i := slices.IndexFunc(s.list.items, decision.isSame); i >= 0 {
+			known = s.list.items[i]
 		}
-		return withSilence(list, decision)
+		decision.Revision = revisionAt(decision.Since, known.Revision)
+		decision = decision.replacing(known)
+		s.list.add(decision)
 	})
 	return decision, cmp.Or(err, s.kv.flush(context.Background()))
 }
 
 // Merge applies the decisions of another node, and reports whether anything has changed.
 func (s Silences) Merge(decisions []Silence) (changed bool) {
-	before := s.kv.Get(silencesValue)
-	_ = s.update(func(list []Silence) []Silence { // a closed DB ignores the decisions
-		for _, decision := range decisions[:min(len(decisions), silencesKept)] {
-			list = withSilence(list, decision)
-		}
-		return list
-	})
-	return !slices.Equal(before, s.kv.Get(silencesValue))
-}
-
-// withSilence adds a decision to a list. Of two decisions on the same silence, the newer one takes precedence.
-func withSilence(list []Silence, decision Silence) []Silence {
-	i := slices.IndexFunc(list, decision.SameSubject)
-	switch {
-	case i < 0:
-		return append(list, decision)
-	case decision.compare(list[i]) > 0:
-		list[i] = decision.replacing(list[i])
-	default:
-		list[i] = list[i].replacing(decision)
-	}
-	return list
-}
-
-// update replaces the stored list with the result of edit.
-func (s Silences) update(edit func([]Silence) []Silence) error {
-	return s.kv.change(func() {
-		stored := s.kv.byName[silencesValue]
-		list := edit(decodeSilences(stored))
-		data, err := json.Marshal(s.relevant(list))
-		if err == nil && !slices.Equal(data, stored) {
-			s.kv.set(silencesValue, data)
-		}
-	})
-}
-
-// relevant returns at most silencesKept decisions that have not expired, in the order of All.
-func (s Silences) relevant(list []Silence) []Silence {
-	now := s.kv.now()
-	slices.SortStableFunc(list, func(a, b Silence) int { return b.compare(a) })
-	var active, ended []Silence
-	for _, decision := range list {
-		if decision.Active(now) {
-			active = append(active, decision)
-		} else if now.Before(decision.expiry()) {
-			ended = append(ended, decision)
-		}
-	}
-	list = slices.Concat(active, ended)
-	return list[:min(len(list), silencesKept)]
-}
-
-// decodeSilences treats a damaged value as an empty list, so that problems are reported.
-func decodeSilences(data []byte) (list []Silence) {
-	if len(data) == 0 || json.Unmarshal(data, &list) != nil {
-		return nil
-	}
-	return list
+	_ = s.kv.change(func() { changed = s.list.add(decisions...) }) // A closed DB ignores them.
+	return changed
 }

@@ -47,11 +47,11 @@ func TestEndedSilencesDoNotDisplaceActiveSilences(t *testing.T) {
 	db, until := NewMemory().Silences(), time.Now().Add(time.Hour)
 	db.Merge([]Silence{{Match: "active", Until: until}})
 	var ended []Silence
-	for i := range silencesKept {
+	for i := range decisionsKept {
 		ended = append(ended, Silence{Match: fmt.Sprint(i), Revision: 1, KeepUntil: until})
 	}
 	db.Merge(ended)
-	if len(db.All()) != silencesKept || len(db.Active()) != 1 {
+	if len(db.All()) != decisionsKept || len(db.Active()) != 1 {
 		t.Errorf("%d decisions, active: %+v", len(db.All()), db.Active())
 	}
 }
