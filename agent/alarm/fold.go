@@ -67,7 +67,6 @@ func (w *problemWatcher) loadFolds() folds {
 	all := make(folds)
 	isFolded := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		// An alert is recognized by its key, because a node of version 0.8.0 relays records without Fold.
 		return ok && (isMember(r) || id.isFold())
 	}
 	for _, r := range w.cfg.History.Alarms.Select(isFolded) {
@@ -125,8 +124,6 @@ func (w *problemWatcher) unusedFold(all folds, s *series) *fold {
 		}
 		f := w.foldOf(all, recordID{health.Key(s.id.key, name), s.id.route})
 		if !f.isInUse() && !w.hasOpenRecord(f.id.key) {
-			// Version 0.9 used the keys of the default route for all routes.
-			f.resolved = nil
 			return f
 		}
 	}
@@ -221,8 +218,8 @@ func (w *problemWatcher) unfold(f *fold, now time.Time) {
 	}
 }
 
-// needsOwnAlert reports whether a member's problem must no longer be folded: the option was turned off, or version 0.9
-// has folded a voter. A problem that is about to be resolved stays in its alert. mu is held.
+// needsOwnAlert reports whether a member's problem must no longer be folded: the option was turned off, or its host
+// has become a voter. A problem that is about to be resolved stays in its alert. mu is held.
 func (w *problemWatcher) needsOwnAlert(p *health.Problem, now time.Time) bool {
 	settings := w.settings
 	if settings.Fold && !p.OfVoter || matchesAny(settings.Except, p.Job) {

@@ -1,7 +1,6 @@
 package alarm
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,12 +73,11 @@ func (w *problemWatcher) problemOf(r history.Alarm) health.Problem {
 	return recorded
 }
 
-// recordedProblem returns what a record keeps of its problem. Version 0.4 drops the subject of the records that it
-// passes on, so the key may have to describe the problem.
+// recordedProblem returns what a record keeps of its problem.
 func recordedProblem(r history.Alarm) health.Problem {
 	id, _ := recordIDOf(&r)
 	s := r.Subject
-	p := api.OpenProblem{Key: id.key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: cmp.Or(s.Cause, id.key), Group: r.Fold.Error}
+	p := api.OpenProblem{Key: id.key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: s.Cause, Group: r.Fold.Error}
 	if r.Fold.Line != "" {
 		p.LastLines = []string{r.Fold.Line}
 	}

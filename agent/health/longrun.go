@@ -46,14 +46,7 @@ func (e *evaluator) firingOf(run *history.Run) time.Time {
 
 // isExpectedToEnd reports whether a run is unlikely to be a service.
 func (e *evaluator) isExpectedToEnd(run *history.Run) bool {
-	// Versions before 0.7 do not set FollowsSuccess.
-	isEarlierSuccess := func(other *history.Run) bool {
-		return succeeded(other) && other.FinishedAt.Before(run.StartedAt)
-	}
-	if run.FollowsSuccess || slices.ContainsFunc(e.Firings.Ended, isEarlierSuccess) {
-		return true
-	}
-	return e.Definition.ConcurrencyPolicy == jobspec.Forbid && e.isRare()
+	return run.FollowsSuccess || e.Definition.ConcurrencyPolicy == jobspec.Forbid && e.isRare()
 }
 
 // addSlowRuns finds the runs in progress, on any host, that have taken longer than the job's runs

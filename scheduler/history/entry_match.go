@@ -46,9 +46,6 @@ type CrontabEntry struct {
 	SharedNames map[string]Span `json:"shared_names,omitempty"` // see Lineage
 	VanishedAt  time.Time       `json:"vanished,omitzero"`      // when the entry was removed without a successor
 
-	// Replaced is read only from version 0.8, which stored the ID of an edited line here.
-	Replaced string `json:"replaced,omitempty"`
-
 	previousID string // the ID before the last call of SetEntries
 	isGuess    bool   // the predecessor has a different command
 	tookName   bool   // the last call of SetEntries gave the entry a name that a different entry has had
@@ -192,7 +189,7 @@ func (e *CrontabEntry) follow(old *CrontabEntry) {
 	e.FirstID = cmp.Or(old.FirstID, old.ID)
 	e.Moved = old.Moved || old.Position != e.Position
 	e.SharedNames, e.Names = old.SharedNames, old.Names
-	e.addFormerIDs(slices.Concat([]string{old.Replaced}, old.FormerIDs, []string{old.ID})...)
+	e.addFormerIDs(slices.Concat(old.FormerIDs, []string{old.ID})...)
 }
 
 func (e *CrontabEntry) addFormerIDs(ids ...string) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ var migrations = []func(tx *bolt.Tx, now time.Time) error{
 	migrateJournal,
 	migrateClusterAlarms,
 	migrateRenames,
+	migrateEntries,
 }
 
 // keyMigrated in bucketMeta holds the number of the last migration, followed by the value of keyAlive. The two times
@@ -123,6 +125,28 @@ func migrateClusterAlarms(tx *bolt.Tx, _ time.Time) error {
 			err = cmp.Or(err, writeValue(tx, k, a))
 		}
 		err = cmp.Or(err, writeValue(tx, key{bucketCluster, name}, nil))
+	}
+	return err
+}
+
+// migrateEntries adds the ID of an edited crontab line, which version 0.8 stored by itself, to CrontabEntry.FormerIDs.
+func migrateEntries(tx *bolt.Tx, _ time.Time) (err error) {
+	type oldEntry struct {
+		CrontabEntry
+		Replaced string `json:"replaced,omitempty"`
+	}
+	for _, name := range []string{entriesValue, machineEntriesValue} {
+		var entries []oldEntry
+		_ = json.Unmarshal(bucket(tx, bucketValues).Get([]byte(name)), &entries) // The list is usually absent.
+		if !slices.ContainsFunc(entries, func(e oldEntry) bool { return e.Replaced != "" }) {
+			continue
+		}
+		for i := range entries {
+			entries[i].addFormerIDs(entries[i].Replaced)
+			entries[i].Replaced = ""
+		}
+		data, _ := json.Marshal(entries) // Encoding what was decoded cannot fail.
+		err = cmp.Or(err, bucket(tx, bucketValues).Put([]byte(name), data))
 	}
 	return err
 }

@@ -79,6 +79,7 @@ func TestMigrationsRunAgainAfterADowngrade(t *testing.T) {
 		{bucketRuns, string(encodeNumber(7))}: failure,
 		{bucketValues, JournalPrefix + "1"}:   []byte(`{"ID":"1","Attempt":2,"Cancelled":"replaced by a newer run"}`),
 		clusterKey(kindAlarm, alarm.key()):    alarm,
+		{bucketValues, machineEntriesValue}:   []byte(`[{"name":"n","id":"new","replaced":"old"}]`),
 	})
 
 	for range 2 {
@@ -88,6 +89,7 @@ func TestMigrationsRunAgainAfterADowngrade(t *testing.T) {
 		assert.JSONEq(t, `{"ID":"1","Attempt":2,"Cancelled":"replaced by a newer run","CancelCode":"replaced"}`, string(h.LocalKV.Get(JournalPrefix+"1")))
 		assert.True(t, h.Alarms.Get(ClusterJob, "no-quorum", "").Open(), "the alarm of the cluster should be open")
 		assert.Empty(t, h.Alarms.Of(""), "alarms without a job")
+		assert.Equal(t, []string{"old"}, h.storedEntries(machineEntriesValue)[0].FormerIDs, "former IDs of the crontab entry")
 		require.NoError(t, h.Close())
 	}
 }
