@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"slices"
 	"strings"
 	"time"
 
@@ -130,23 +129,21 @@ func migrateClusterAlarms(tx *bolt.Tx, _ time.Time) error {
 }
 
 // migrateEntries adds the ID of an edited crontab line, which version 0.8 stored by itself, to CrontabEntry.FormerIDs.
-func migrateEntries(tx *bolt.Tx, _ time.Time) (err error) {
+func migrateEntries(tx *bolt.Tx, _ time.Time) error {
 	type oldEntry struct {
 		CrontabEntry
 		Replaced string `json:"replaced,omitempty"`
 	}
-	for _, name := range []string{entriesValue, machineEntriesValue} {
+	convert := func(_ string, value *[]byte) (changed bool) {
 		var entries []oldEntry
-		_ = json.Unmarshal(bucket(tx, bucketValues).Get([]byte(name)), &entries) // The list is usually absent.
-		if !slices.ContainsFunc(entries, func(e oldEntry) bool { return e.Replaced != "" }) {
-			continue
-		}
+		_ = json.Unmarshal(*value, &entries) // A damaged list stays as it is.
 		for i := range entries {
+			changed = changed || entries[i].Replaced != ""
 			entries[i].addFormerIDs(entries[i].Replaced)
 			entries[i].Replaced = ""
 		}
-		data, _ := json.Marshal(entries) // Encoding what was decoded cannot fail.
-		err = cmp.Or(err, bucket(tx, bucketValues).Put([]byte(name), data))
+		*value, _ = json.Marshal(entries) // Encoding what was decoded cannot fail.
+		return changed
 	}
-	return err
+	return cmp.Or(rewrite(tx, bucketValues, entriesValue, convert), rewrite(tx, bucketValues, machineEntriesValue, convert))
 }
