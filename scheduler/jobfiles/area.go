@@ -26,10 +26,10 @@ type area struct {
 	path   string
 	dir    *os.File    // holds the lock, which also keeps systemd-tmpfiles out
 	info   fs.FileInfo // of dir
-	copies int         // how many it has had
+	copies int         // the number of copies made so far, which names the gates
 
-	// newest has the last file that was written with each File.Sum.
-	newest map[string]placedFile
+	// newest has the latest file of each version, to which the next copy can link.
+	newest map[fileVersion]placedFile
 }
 
 func newArea(parent string) (*area, error) {
@@ -40,7 +40,7 @@ func newArea(parent string) (*area, error) {
 	if err := checkParent(parent); err != nil {
 		return nil, err
 	}
-	a := &area{newest: map[string]placedFile{}}
+	a := &area{newest: map[fileVersion]placedFile{}}
 	if a.path, err = os.MkdirTemp(parent, areaPrefix); err != nil {
 		return nil, err
 	}

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// checkParent returns an error if the agent is root, and the accounts of its jobs could not reach a copy below a
-// directory, or could replace it.
+// checkParent checks that all accounts can reach a copy below a directory, and that only root can replace the copy. Only
+// an agent that is root needs the check, because no other agent runs jobs under different accounts.
 func checkParent(parent string) error {
 	if os.Geteuid() != 0 {
 		return nil

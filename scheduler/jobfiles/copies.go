@@ -24,10 +24,10 @@ const (
 
 var errClosed = errors.New("the agent is stopping")
 
-// Need names a copy.
+// Need describes the copy that a job needs. Jobs with the same files and the same account share a copy.
 type Need struct {
 	Set       *Set
-	Generated *File // a further file that the agent has derived from the Set, or nil
+	Generated *File // a file that the agent adds, such as a rewritten script, or nil
 	UID       int   // of the account that runs the job
 }
 
@@ -66,9 +66,9 @@ type Copies struct {
 	mu       sync.Mutex
 	wanted   map[key]Need
 	current  map[key]*Copy // the copy that the next run gets
-	users    map[*Copy]int // has every copy on the disk, with the number of its runs
+	users    map[*Copy]int // every copy on the disk, with the number of runs that use it
 	failures map[key]error
-	adopted  int // see HoldLeftovers
+	adopted  int // the number of calls of HoldLeftovers that have not been released
 }
 
 // NewCopies returns Copies that use the first of the parent directories that works. See DefaultParents.
@@ -79,7 +79,7 @@ func NewCopies(parents []string) *Copies {
 	}
 }
 
-// Keep names the copies that the present jobs need. It does not wait for the disk: Maintain makes these copies, and
+// Keep sets the copies that the current jobs need. It does not wait for the disk: Maintain makes these copies, and
 // removes all others as soon as no run uses them.
 func (c *Copies) Keep(needs []Need) {
 	c.mu.Lock()
@@ -102,7 +102,7 @@ func (c *Copies) Acquire(n Need) (_ *Copy, release func(), err error) {
 	return found, func() { c.release(found) }, nil
 }
 
-// useCurrent adds a user to an existing copy. It returns nil if there is no intact copy.
+// useCurrent returns the current copy, and counts one more run for it. It returns nil if that copy is missing or damaged.
 func (c *Copies) useCurrent(n Need) *Copy {
 	c.mu.Lock()
 	found := c.current[n.key()]
@@ -123,7 +123,7 @@ func (c *Copies) useCurrent(n Need) *Copy {
 	return found
 }
 
-// useNew makes a copy with one user.
+// useNew makes a copy, and counts one run for it.
 func (c *Copies) useNew(n Need) (*Copy, error) {
 	c.disk.Lock()
 	defer c.disk.Unlock()
@@ -148,7 +148,7 @@ func (c *Copies) useNew(n Need) (*Copy, error) {
 	return made, nil
 }
 
-// write tries each parent. Its error has the cause for each parent that exists.
+// write makes a copy below the first parent that works. Its error says why each existing parent has failed. disk is held.
 func (c *Copies) write(n Need) (*Copy, error) {
 	if c.closed {
 		return nil, errClosed
@@ -198,7 +198,7 @@ func (c *Copies) release(used *Copy) {
 	}
 }
 
-// isUnused reports whether neither a run nor a present job needs a copy. mu is held.
+// isUnused reports whether neither a run nor a current job needs a copy. mu is held.
 func (c *Copies) isUnused(made *Copy) bool {
 	_, isWanted := c.wanted[made.key]
 	return c.users[made] == 0 && (!isWanted || c.current[made.key] != made)
@@ -211,8 +211,9 @@ func (c *Copies) Failure(n Need) error {
 	return c.failures[n.key()]
 }
 
-// HoldLeftovers keeps the copies of earlier agents until release is called. It is for a run that this agent has taken
-// over, whose processes may have overwritten the variables and arguments that otherwise show a leftover to be in use.
+// HoldLeftovers keeps the copies of earlier agents until release is called. The agent calls it for each run that it
+// takes over. Searching the processes is not enough for such a run, because a process can overwrite its environment and
+// its arguments.
 func (c *Copies) HoldLeftovers() (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,7 +226,7 @@ func (c *Copies) HoldLeftovers() (release func()) {
 	}
 }
 
-// Maintain makes the copies that Keep names, and removes unused copies and leftovers, until ctx ends.
+// Maintain makes the copies that Keep has asked for, and removes unused copies and leftovers, until ctx ends.
 func (c *Copies) Maintain(ctx context.Context) {
 	hasLeftovers := true
 	for {
@@ -254,7 +255,7 @@ func (c *Copies) holdsLeftovers() bool {
 	return c.adopted > 0
 }
 
-// makeWanted reports whether all wanted copies exist afterwards.
+// makeWanted makes the missing copies, and reports whether all wanted copies exist afterwards.
 func (c *Copies) makeWanted(ctx context.Context) (isComplete bool) {
 	c.mu.Lock()
 	maps.DeleteFunc(c.failures, func(k key, _ error) bool { return c.wanted[k].Set == nil })

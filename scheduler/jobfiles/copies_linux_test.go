@@ -2,6 +2,8 @@ package jobfiles
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -62,6 +64,11 @@ func content(path string) string {
 	return string(text)
 }
 
+// overwrite changes a read-only file in place, as a privileged job can.
+func overwrite(path string) error {
+	return errors.Join(os.Chmod(path, 0o600), writeFile(path, []byte("changed")))
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -103,7 +110,8 @@ func TestCopyStaysUntilItsRunEnds(t *testing.T) {
 func TestDamagedCopyIsReplaced(t *testing.T) {
 	for name, damage := range map[string]func(*Copy) error{
 		"a file is deleted": func(c *Copy) error { return os.Remove(c.Path("lib/common.sh")) },
-		"a file is changed": func(c *Copy) error { return os.WriteFile(c.Path("lib/common.sh"), []byte("changed"), 0o600) },
+		"a file is changed": func(c *Copy) error { return overwrite(c.Path("lib/common.sh")) },
+		"a mode is changed": func(c *Copy) error { return os.Chmod(c.Path("lib/common.sh"), 0o600) },
 		"the area is gone":  func(c *Copy) error { return os.RemoveAll(c.area.path) },
 		"the area is replaced": func(c *Copy) error {
 			require.NoError(t, os.Rename(c.area.path, c.area.path+".old"))
@@ -114,13 +122,25 @@ func TestDamagedCopyIsReplaced(t *testing.T) {
 			c := newCopies(t, publicDir(t))
 			first, _ := acquire(t, c, need("one"))
 			require.NoError(t, setDirModes(first.gate, 0o700))
-			require.NoError(t, os.Chmod(first.Path("lib/common.sh"), 0o700))
 			require.NoError(t, damage(first))
 			second, _ := acquire(t, c, need("one"))
 			assert.NotEqual(t, first.Dir(), second.Dir(), "directory of the next run")
 			assert.Equal(t, "common", content(second.Path("lib/common.sh")), "file of the next run")
 		})
 	}
+}
+
+func TestDamageToOneOfManyEqualFiles(t *testing.T) {
+	var files []*File
+	for i := range 50 {
+		files = append(files, NewFile(fmt.Sprintf("%02d", i), nil))
+	}
+	c, n := newCopies(t, publicDir(t)), Need{Set: NewSet(".", files), UID: os.Geteuid()}
+	first, _ := acquire(t, c, n)
+	require.NoError(t, overwrite(first.Path("49")))
+	assert.Empty(t, content(first.Path("00")), "file that had the same content")
+	second, _ := acquire(t, c, n)
+	assert.Empty(t, content(second.Path("49")), "file of the next run")
 }
 
 func TestFailureLastsUntilTheCopyIsMade(t *testing.T) {

@@ -7,37 +7,27 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
-	"time"
 )
 
 // readOnly is the mode of all files and directories behind a gate. Git and ConfigMaps often lose the execute permission,
 // so every file gets it.
 const readOnly = 0o555
 
-// Every start checks the first alwaysChecked files of its copy. To keep frequent starts cheap, the other files are
-// checked only once in checkAllEvery.
-const (
-	alwaysChecked = 32
-	checkAllEvery = time.Minute
-)
-
 // Copy is a Set on the disk.
 type Copy struct {
-	key     key
-	area    *area
-	gate    string
-	dir     string // Set.Dir
-	files   []placedFile
-	checked atomic.Pointer[time.Time] // when all files were last found unchanged
+	key   key
+	area  *area
+	gate  string // the directory that only the job's account can enter
+	dir   string // Set.Dir
+	files []placedFile
 }
 
-// Path returns the absolute path of the file with a File.Name.
+// Path returns the absolute path of a file in the copy. name is a File.Name.
 func (c *Copy) Path(name string) string {
 	return filepath.Join(c.gate, "files", filepath.FromSlash(name))
 }
 
-// Dir returns the directory that stands for that of the job's definition.
+// Dir returns the absolute path of Set.Dir in the copy.
 func (c *Copy) Dir() string { return c.Path(c.dir) }
 
 // isIntact reports whether the copy is as it was written. A cleaner of temporary files or a privileged job may have
@@ -46,14 +36,7 @@ func (c *Copy) isIntact() bool {
 	if !c.area.isInPlace() {
 		return false
 	}
-	now := time.Now()
-	files := c.files
-	if now.Sub(*c.checked.Load()) < checkAllEvery {
-		files = files[:min(len(files), alwaysChecked)]
-	} else {
-		c.checked.Store(&now)
-	}
-	for _, f := range files {
+	for _, f := range c.files {
 		if !f.isUnchanged() {
 			return false
 		}
@@ -62,7 +45,7 @@ func (c *Copy) isIntact() bool {
 }
 
 func (c *Copy) remove() {
-	maps.DeleteFunc(c.area.newest, func(_ string, f placedFile) bool { return strings.HasPrefix(f.path, c.Path(".")) })
+	maps.DeleteFunc(c.area.newest, func(_ fileVersion, f placedFile) bool { return strings.HasPrefix(f.path, c.Path(".")) })
 	if c.area.isInPlace() {
 		removeTree(c.gate)
 	}
@@ -76,14 +59,14 @@ type placedFile struct {
 
 func (f placedFile) isUnchanged() bool {
 	info, err := os.Lstat(f.path)
-	return err == nil && os.SameFile(info, f.info) && info.Size() == f.info.Size() && info.ModTime().Equal(f.info.ModTime())
+	return err == nil && os.SameFile(info, f.info) &&
+		info.Mode() == f.info.Mode() && info.Size() == f.info.Size() && info.ModTime().Equal(f.info.ModTime())
 }
 
 // write makes a copy in the area.
 func (a *area) write(n Need) (*Copy, error) {
 	a.copies++
 	c := &Copy{key: n.key(), area: a, gate: filepath.Join(a.path, strconv.Itoa(a.copies)), dir: n.Set.Dir}
-	c.checked.Store(new(time.Now()))
 	if err := c.fill(n); err != nil {
 		c.remove()
 		return nil, err
@@ -91,7 +74,7 @@ func (a *area) write(n Need) (*Copy, error) {
 	return c, nil
 }
 
-// fill writes the files, and opens the gate last.
+// fill writes the files. The job's account can enter the gate only after all files are there.
 func (c *Copy) fill(n Need) error {
 	if err := os.Mkdir(c.gate, 0o700); err != nil {
 		return err
@@ -115,12 +98,18 @@ func (c *Copy) fill(n Need) error {
 	return admit(c.gate, n.UID)
 }
 
-// place creates a file. It links to an equal file if it can, because many jobs may share a large library.
+// fileVersion identifies the files that can be hard links to each other. They must have the same name, because a
+// privileged job that writes to its empty log file must not fill all other empty files too.
+type fileVersion struct{ name, sum string }
+
+// place creates a file. It makes a hard link to the same file in a different copy if it can, because many jobs may share a
+// large library.
 func (a *area) place(f *File, path string) (placed placedFile, err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return placed, err
 	}
-	equal, known := a.newest[f.Sum]
+	version := fileVersion{f.Name, f.Sum}
+	equal, known := a.newest[version]
 	if !known || !equal.isUnchanged() || os.Link(equal.path, path) != nil {
 		if err := writeFile(path, f.Content); err != nil {
 			return placed, err
@@ -128,7 +117,7 @@ func (a *area) place(f *File, path string) (placed placedFile, err error) {
 	}
 	placed.path = path
 	if placed.info, err = os.Lstat(path); err == nil {
-		a.newest[f.Sum] = placed
+		a.newest[version] = placed
 	}
 	return placed, err
 }

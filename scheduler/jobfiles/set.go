@@ -1,13 +1,14 @@
 // Package jobfiles gives runs the files that belong to their jobs. A [Set] holds the files of one job in memory, and
 // [Copies] writes each Set to the disk once for each account that runs it.
 //
-// A copy has this path, in which each part has a purpose:
+// A copy has this path:
 //
 //	PARENT/yacron2-files-RANDOM/NUMBER/files
 //
-// The first directory below the parent is the area of one agent process, which keeps the area locked. NUMBER is the
-// gate: only the job's account can enter it. The files behind the gate belong to the agent's account and are readable by
-// all, so copies can share them by hard links.
+// The directory yacron2-files-RANDOM is called an area. It belongs to one agent process, which keeps it locked. The
+// directory NUMBER is called a gate, because only the accounts of the agent and of the job can enter it. The files behind
+// the gate belong to the agent's account and are readable by all, so the copies for different accounts can share them by
+// hard links.
 //
 // An area without a lock is a leftover of an earlier agent. It is removed when the runs of that agent have ended.
 package jobfiles
@@ -20,7 +21,7 @@ import (
 	"strings"
 )
 
-// Variable is the environment variable that has the result of Copy.Dir.
+// Variable is the environment variable in which a run finds Copy.Dir.
 const Variable = "YACRON2_FILES"
 
 // File is one file of a job. Jobs share Files, which must not be changed.
@@ -38,7 +39,7 @@ func NewFile(name string, content []byte) *File {
 
 // Set holds the files of a job. It must not be changed.
 type Set struct {
-	Dir   string  // of the file that defines the job, in the form of File.Name
+	Dir   string  // the directory of the file that defines the job, written like a File.Name
 	Files []*File // sorted by name
 	Sum   string  // of Dir, and of the names and contents of Files
 }
