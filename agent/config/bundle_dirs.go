@@ -15,7 +15,7 @@ import (
 
 // This file reads the directories of a Bundle that is being packed, as if they were one directory.
 
-// duplicateError is the second file with the same path in two directories.
+// duplicateError means that two directories have a file with the same path. Its value is the second file.
 type duplicateError string
 
 func (e duplicateError) Error() string {

@@ -53,7 +53,7 @@ func (b *jobBuilder) scriptPath() *node {
 
 // readSet reads the job's files. script and list may be nil.
 func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
-	// The jobs of a family share their values, and therefore their files.
+	// The jobs that forEach makes from one definition have the same nodes, so they share one Set.
 	return b.sets.get(shippedSet{b.own.src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
 		files, err := b.shipper.listed(b.own.src, list)
 		if err != nil {
@@ -84,7 +84,7 @@ type shippedSet struct {
 func (b *jobBuilder) readScript(set *jobfiles.Set, n *node) error {
 	name, _ := b.own.src.nameOf(n) // The file has been read.
 	text := set.File(name).Content
-	interpreter := interpreterOf(text)
+	interpreter, extension := interpreterOf(text), strings.ToLower(path.Ext(name))
 	problem := &fileProblem{at: n.pos, key: "script"}
 	switch fault := editorFault(name, text); {
 	case fault != "":
@@ -94,11 +94,29 @@ func (b *jobBuilder) readScript(set *jobfiles.Set, n *node) error {
 	case interpreter == nil && bytes.IndexByte(text, 0) >= 0:
 		problem.message = quote(n.text) + " is a binary file, not a script"
 		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.text
+	case interpreter == nil && bytes.HasPrefix(bytes.TrimSpace(text), []byte("#!")):
+		problem.message = "the script " + quote(n.text) + " does not begin with a complete #! line"
+		problem.hint = "name the interpreter in the first line, and remove any empty lines and spaces before the #!"
+	case interpreter == nil && otherLanguages[extension] != "" && isUnixShell(b.all.str("shell")):
+		problem.message = "the script " + quote(n.text) + " has no #! line, so the shell would run it"
+		problem.hint = "begin the script with a line such as #!/usr/bin/env " + otherLanguages[extension]
 	default:
 		b.job.Script = &jobspec.Script{Name: name, Interpreter: interpreter}
 		return nil
 	}
 	return problem
+}
+
+// otherLanguages has the usual interpreters of scripts that are not meant for a shell, by file extension. A shell would run
+// parts of such a script, for example a command in backquotes within a Python docstring.
+var otherLanguages = map[string]string{
+	".py": "python3", ".pl": "perl", ".rb": "ruby", ".php": "php", ".lua": "lua", ".r": "Rscript",
+	".js": "node", ".mjs": "node", ".cjs": "node", ".ts": "node",
+}
+
+// isUnixShell reports whether the value of the key shell is the default or a common shell, and not a program such as python3.
+func isUnixShell(shell string) bool {
+	return shell == "" || slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, path.Base(shell))
 }
 
 // interpreterOf returns the program in the #! line of a script, or nil. As on Linux, the rest of the line is one argument.
@@ -117,21 +135,23 @@ func interpreterOf(text []byte) []string {
 
 const editorFaultHint = `save the file as UTF-8 without a byte order mark, and with Unix line endings; in Git, add "* text=auto eol=lf" to .gitattributes`
 
-// editorFault says what an editor has done to a script that would keep it from working, or returns "". The scripts of
-// Windows need no such check.
+// editorFault returns what is wrong with the encoding or the line endings of a script, or "". Scripts for Windows may have
+// any encoding and line endings.
 func editorFault(name string, text []byte) string {
-	lines, _, _ := bytes.Cut(text, []byte{0}) // An archive may follow the commands.
+	lines, _, _ := bytes.Cut(text, []byte{0}) // A self-extracting script ends in binary data.
 	switch {
 	case slices.Contains([]string{".bat", ".cmd", ".ps1"}, strings.ToLower(path.Ext(name))):
 	case !bytes.Equal(readfile.UTF8(text), text):
 		return "begins with a byte order mark"
 	case bytes.Contains(lines, []byte("\r\n")):
 		return "has Windows line endings"
+	case bytes.Contains(lines, []byte("\r")) && !bytes.Contains(lines, []byte("\n")):
+		return "has carriage returns as line endings"
 	}
 	return ""
 }
 
-// warnOfSourcedFile warns of a shell script among the files that a shell could not read. Other files may be data.
+// warnOfSourcedFile warns if a shell script in files has an editorFault. Other files may be data, and are not checked.
 func (b *jobBuilder) warnOfSourcedFile(list *node, f *jobfiles.File) {
 	if ext := path.Ext(f.Name); ext != ".sh" && ext != ".bash" {
 		return

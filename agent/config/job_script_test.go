@@ -96,6 +96,7 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 	t.Parallel()
 	dir := directoryWith(t, map[string]string{
 		"ok.sh": "true", "crlf.sh": "#!/bin/sh\r\ntrue\r\n", "bom.sh": "\ufeff#!/bin/sh\n", "utf16.sh": "\xff\xfe#\x00!\x00",
+		"cr.sh": "# note\rfalse\r", "late": "\n#!/usr/bin/python3\n", "bare.py": "print(1)\n",
 		"empty.sh": "\n", "program": "\x7fELF\x00", "lib/.hidden": "", "large": strings.Repeat("x", MaxBundleSize+1),
 	})
 	require.NoError(t, os.Symlink(filepath.Join(directoryWith(t, map[string]string{"x": "x"}), "x"), filepath.Join(dir, "link")))
@@ -108,6 +109,10 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 		"script: crlf.sh":               "has Windows line endings",
 		"script: bom.sh":                "begins with a byte order mark",
 		"script: utf16.sh":              "begins with a byte order mark",
+		"script: cr.sh":                 "has carriage returns as line endings",
+		"script: late":                  "does not begin with a complete #! line",
+		"script: bare.py":               "such as #!/usr/bin/env python3",
+		"script: bare.py, shell: bash":  "has no #! line",
 		"script: empty.sh":              "is empty",
 		"script: program":               "is a binary file",
 		"script: []":                    "the path of the script is empty",
@@ -115,7 +120,8 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 		"command: x, files: lib":        "such as lib/*",
 		"command: x, files: [lib/*]":    `no file matches "lib/*"`,
 		"command: x, files: [../*]":     "it is not within the configuration directory",
-		"command: x, files: [lib/**/a]": "** is not supported",
+		"command: x, files: [lib/**/a]": "** is not supported; use one * for each directory level",
+		"command: x, files: ['[*']":     "syntax error in pattern; ",
 		"command: x, files: [large]":    "exceed the limit of 16 MiB or 10000 files",
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "a.yaml"), []byte("jobs: [{name: a, schedule: '@daily', "+keys+"}]"), 0o600))
@@ -124,8 +130,18 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 		for _, diags := range []Diagnostics{ofHost, ofPack} {
 			require.Len(t, diags.Errors(), 1, "errors with %s: %v", keys, diags)
 			assert.Contains(t, diags[0].Message+"; "+diags[0].Hint, want, "error with %s", keys)
+			assert.Equal(t, strings.Contains(keys, "**"), strings.Contains(diags[0].Hint, "use one *"), "whether %s gets the hint for **", keys)
 		}
 	}
+}
+
+func TestShellCanNameTheInterpreter(t *testing.T) {
+	t.Parallel()
+	cfg := loadDirectory(t, directoryWith(t, map[string]string{
+		"a.yaml": "jobs: [{name: a, schedule: '@daily', script: a.py, shell: python3}]", "a.py": "print(1)",
+	}))
+	argv, _ := cfg.Jobs[0].ScriptArgv("a.py", nil)
+	assert.Equal(t, []string{"python3", "a.py"}, argv)
 }
 
 func TestShellLibraryFromWindowsCausesAWarning(t *testing.T) {

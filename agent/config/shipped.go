@@ -19,13 +19,13 @@ var (
 // shipper reads the files that jobs name in script and files. Each file is read once, however many jobs name it.
 type shipper struct {
 	*fileReader
-	before map[string]largeFile // of the configuration in effect
+	before map[string]largeFile // the field large of the configuration in effect
 	large  map[string]largeFile // by absolute path
 
 	read  memo[shippedName, *jobfiles.File]
 	lists memo[shippedList, []*jobfiles.File]
-	bytes int64 // in the host's files
-	total int   // the number of the host's files
+	bytes int64 // the total size of the host's files that have been read
+	total int   // the number of those files
 }
 
 // largeFile is a file of the host that a reload reads again only if its version has changed.
@@ -46,7 +46,7 @@ type shippedList struct {
 	root string
 }
 
-// Error lets a memo hold a fileProblem.
+// Error makes a fileProblem an error, so that the functions that read files can return it.
 func (p *fileProblem) Error() string { return p.message }
 
 // named returns the file that a value refers to. job is the file that defines the job. The error is a *fileProblem.
@@ -83,12 +83,16 @@ func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err
 	}
 	matches, err := s.expand(item, isHidden)
 	if err != nil {
-		return nil, &fileProblem{item.pos, "files", quote(item.text) + ": " + err.Error(), "use one * for each directory level, as in [lib/*.py, lib/*/*.py]"}
+		problem := &fileProblem{at: item.pos, key: "files", message: quote(item.text) + ": " + err.Error()}
+		if strings.Contains(item.text, "**") {
+			problem.hint = "use one * for each directory level, as in [lib/*.py, lib/*/*.py]"
+		}
+		return nil, problem
 	}
 	for _, match := range matches {
 		n := withText(item, match)
 		switch f, err := s.file(job, n); {
-		case errors.Is(err, errIsDirectory), errors.Is(err, fs.ErrNotExist): // Files in memory only imply their directories.
+		case errors.Is(err, errIsDirectory), errors.Is(err, fs.ErrNotExist): // Among files in memory, a directory gives ErrNotExist.
 		case err != nil:
 			return nil, problemWith(n, "files", err)
 		default:

@@ -23,8 +23,8 @@ type Script struct {
 // rewrittenName is the name of Script.Rewritten, which lies beside the script.
 const rewrittenName = ".yacron2-script"
 
-// RewrittenScript returns the file for the ShellOptions.Line of a script. The text is not passed as an argument, because
-// every account can see those.
+// RewrittenScript returns a file with the text of a script whose pipelines have been rewritten; see ShellOptions.Line. The
+// shell gets that text as a file, because every account can see the arguments of a process.
 func RewrittenScript(name, line string) *jobfiles.File {
 	return jobfiles.NewFile(path.Join(path.Dir(name), rewrittenName), []byte(line))
 }
@@ -41,7 +41,8 @@ func (j *Job) ScriptArgv(file string, env []string) (argv, fullEnv []string) {
 	case !j.Command.Options.NeedsPipefail && j.Script.Rewritten == nil:
 		return slices.Concat(j.shell().Words(), arguments), env
 	}
-	// The shell may have to be prepared by commands, so it reads the script with the dot command.
+	// Shell.Command may put commands that set options before the line, so the script is read with the dot command. $0 is
+	// the original script, even if the shell reads the rewritten one.
 	line := `. "$0"`
 	if j.Script.Rewritten != nil {
 		line = `. "${0%/*}/` + rewrittenName + `"`
