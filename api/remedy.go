@@ -72,6 +72,8 @@ type Standing struct {
 	Count    int64   `json:"count"`
 	Standing string  `json:"standing"`
 	Reason   string  `json:"reason,omitempty"`
+	// Node is set if each host of a cluster has its own firings.
+	Node string `json:"node,omitempty"`
 	// Problem is set if status reports the firings.
 	Problem bool `json:"problem,omitempty"`
 	// RunID is the newest attempt with the firing's own values. Dismissal is set if a dismissal has settled the firings.

@@ -38,7 +38,7 @@ failed, 2 invalid usage.`)
 		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, why.OnNode, len(why.Runs)+len(why.Missed)))
 		return c.show(&why, err, func() {
 			c.newPollNamer().renameWhy(ctx, &why)
-			facts := factsOf(&why, c.Now())
+			facts := factsOf(withoutRanges(why, !firing.IsZero()), c.Now())
 			printAnswer(c.Env, &why, facts, firing, c.laterPeriods(ctx))
 			if *verbose {
 				printDecisions(c.Env, &why)
@@ -47,6 +47,14 @@ failed, 2 invalid usage.`)
 			}
 		})
 	})
+}
+
+// withoutRanges removes the decisions on several firings from the answer about one firing, if that firing has its own record.
+func withoutRanges(why api.Why, isOneFiring bool) *api.Why {
+	if isOneFiring && len(why.Runs)+len(why.Missed)+len(why.Running) > 0 {
+		why.Decisions = slices.DeleteFunc(slices.Clone(why.Decisions), func(d api.Decision) bool { return d.Count > 1 })
+	}
+	return &why
 }
 
 // fact is what became of a firing, of consecutive firings, or of a manual start.
@@ -188,7 +196,7 @@ func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
 	if isOneFiring {
 		return each(standings, func(s api.Standing) [2]string {
 			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
-			return [2]string{"Work", standingText(s.Standing) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
+			return [2]string{"Work", standingText(s.Standing) + prefixed(" on ", s.Node) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
 		})
 	}
 	var left api.Undone
@@ -200,7 +208,7 @@ func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
 	if left.Count == 0 {
 		return nil
 	}
-	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count)}}
+	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count) + prefixed(" on ", standings[0].Node)}}
 }
 
 func standingText(standing string) string { return strings.ReplaceAll(standing, "-", " ") }

@@ -128,7 +128,11 @@ func (s subject) backlog(b Backlog) condition {
 	if s.PerHost {
 		f.Node = b.Node
 	}
-	f.Detail = "the job has succeeded again, but has not done the work of " + undoneText(&b.Open) + s.hostText(f.Node)
+	verdict := "has not done"
+	if b.Open.IsInDoubt {
+		verdict = "may not have done"
+	}
+	f.Detail = "the job has succeeded again, but " + verdict + " the work of " + undoneText(&b.Open) + s.hostText(f.Node)
 	b.IsBackfill = true // Later failures are a different problem.
 	s.adviseWork(&f, &b.Work)
 	return f

@@ -28,6 +28,9 @@ func (s subject) adviseWork(f *condition, w *Work) {
 	switch action := w.Remedy.Action; {
 	case at.IsZero(), s.IsService:
 		f.advise(s.start(f.Node))
+	case w.IsNotNeeded:
+		f.Advice, f.needsFix = "A later run has succeeded. To see the runs", false
+		f.advise(api.Remedy{Action: api.RemedyHistory, Job: s.Name, Node: s.Host})
 	case action == ledger.Start:
 		f.Advice = "The round cannot be continued. To start a new round"
 		f.advise(api.Remedy{Action: api.RemedyRunChain, Job: w.Remedy.From[0]})

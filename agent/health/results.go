@@ -62,6 +62,8 @@ type Work struct {
 	HasRun bool // The newest firing has a run.
 	// IsBackfill is set if a user had asked for that firing.
 	IsBackfill bool
+	// IsNotNeeded is set if a later success has made that firing unnecessary.
+	IsNotNeeded bool
 	// Why is set if the newest firing is unknown for a reason that its record does not show.
 	Why string
 }
@@ -73,7 +75,7 @@ func (w *Work) add(e *ledger.Entry, isNewest bool) {
 		return
 	}
 	w.Firing, w.Remedy, w.HasRun = e.Last, e.Remedy, e.Run != nil
-	w.IsBackfill, w.Why = w.HasRun && e.Run.IsBackfill(), ""
+	w.IsBackfill, w.IsNotNeeded, w.Why = w.HasRun && e.Run.IsBackfill(), e.Standing == ledger.NotNeeded, ""
 	if e.Standing == ledger.Unknown && e.Why != ledger.MayHaveRunText {
 		w.Why = e.Why
 	}
@@ -182,7 +184,7 @@ func (e *evaluator) nodeOf(entry *ledger.Entry) string {
 
 // readLedger sorts the entries of one host into the results.
 func (e *evaluator) readLedger(entries []*ledger.Entry) {
-	var open []*ledger.Entry
+	var open, past []*ledger.Entry
 	var backlog, left Backlog
 	outage := ledger.NewestOutage(entries)
 	for _, entry := range entries {
@@ -199,7 +201,7 @@ func (e *evaluator) readLedger(entries []*ledger.Entry) {
 		case entry.Dismissal != nil && !isOvertaken:
 			e.results.Dismissed = append(e.results.Dismissed, node)
 		case entry.WasProblem():
-			e.addIfRecent(entry)
+			past = append(past, entry)
 			if entry.LaterSuccess == outage && entry.IsLeft() {
 				left.Node = node
 				left.add(entry, true)
@@ -209,7 +211,8 @@ func (e *evaluator) readLedger(entries []*ledger.Entry) {
 	if backlog.Open.Firings > 0 {
 		e.results.Backlogs = append(e.results.Backlogs, backlog)
 	}
-	if left.Open.Firings > 0 {
+	e.addPast(past)
+	if left.Open.Firings > 0 && !slices.Contains(e.PartlyKnown, left.Node) {
 		e.results.LeftUndone = append(e.results.LeftUndone, left)
 	}
 	slices.SortStableFunc(open, func(a, b *ledger.Entry) int { return a.Began().Compare(b.Began()) })
@@ -259,19 +262,36 @@ func (e *evaluator) failureOf(run *history.Run) Failure {
 	}
 }
 
-// addIfRecent keeps a failure or a miss for a notification if a success has followed it at once.
-func (e *evaluator) addIfRecent(entry *ledger.Entry) {
-	run := entry.Failure
-	if e.since(entry.At) >= PastKept || run != nil && e.isLoss(run) {
-		return
+// addPast keeps the newest failure and the newest miss of a host for a notification, if a success has just ended their problem.
+func (e *evaluator) addPast(entries []*ledger.Entry) {
+	var failure, miss *ledger.Entry
+	for _, entry := range entries {
+		switch run := entry.Failure; {
+		case e.since(entry.At) >= PastKept:
+		case run == nil:
+			miss = entry
+		case !e.isLoss(run) && (failure == nil || entry.At.After(failure.At)):
+			failure = entry
+		}
 	}
-	if run == nil {
-		e.results.PastMisses = append(e.results.PastMisses, e.missOf(entry))
-		return
+	workOfOutage := func(newest *ledger.Entry) (w Work) {
+		for _, entry := range entries {
+			if entry.LaterSuccess == newest.LaterSuccess {
+				w.add(entry, entry == newest)
+			}
+		}
+		return w
 	}
-	f := e.failureOf(run)
-	f.add(entry, true)
-	e.results.PastFailures = append(e.results.PastFailures, f)
+	if failure != nil {
+		f := e.failureOf(failure.Failure)
+		f.Work = workOfOutage(failure)
+		e.results.PastFailures = append(e.results.PastFailures, f)
+	}
+	if miss != nil {
+		m := e.missOf(miss)
+		m.Work = workOfOutage(miss)
+		e.results.PastMisses = append(e.results.PastMisses, m)
+	}
 }
 
 // isLoss reports whether a run gets its own alert, because a later success does not tell what has become of its work.

@@ -55,6 +55,8 @@ type Timeline struct {
 	// Ledgers has the job's entries in the ledger, or in the ledger of each host if the hosts decide their own firings. It omits
 	// the ledgers in which the job has nothing but successes.
 	Ledgers [][]*ledger.Entry
+	// PartlyKnown lists the hosts whose ledgers lack the beginning of their newest outage.
+	PartlyKnown []string
 
 	// Dismissals returns the dismissals that apply to the results of a node. It may be nil.
 	Dismissals func(node string) history.Dismissals

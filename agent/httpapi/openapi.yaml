@@ -2301,6 +2301,7 @@ components:
         count: {type: integer}
         standing: {$ref: "#/components/schemas/StandingName"}
         reason: {type: string}
+        node: {type: string, description: Set if each host of a cluster has its own firings.}
         problem: {type: boolean, description: The firings are an open problem.}
         run_id: {type: string, description: The newest attempt with the firing's own values.}
         dismissal: {$ref: "#/components/schemas/Dismissal"}

@@ -218,6 +218,7 @@ type chainLedger struct {
 	*ledger.Ledger
 	// completeFrom is the time from which the ledger has all records. It lists only the problems among the earlier ones.
 	completeFrom time.Time
+	isPartial    bool // The newest outage began before that time.
 }
 
 // entriesOf returns the result of Ledger.Of that can be trusted. l may be nil.
@@ -248,11 +249,14 @@ func (s *snapshot) readLedger(src chainSource) *chainLedger {
 	}
 	horizon := s.horizonOf(src)
 	c := s.recentChain(src, horizon)
-	l := &chainLedger{ledger.Read(c), horizon}
-	// A host that decides its own firings reports its long outages itself.
-	if isOfOtherHost := src.host != "" && !s.isOwn(src); isOfOtherHost || !l.Reach().Before(horizon) {
+	l := &chainLedger{Ledger: ledger.Read(c), completeFrom: horizon}
+	if !l.Reach().Before(horizon) {
 		s.outages.drop(src.key())
 		return l
+	}
+	l.isPartial = true
+	if isOfOtherHost := src.host != "" && !s.isOwn(src); isOfOtherHost && len(s.hosts) > maxArchivedHosts {
+		return l // That host reports its open problems itself.
 	}
 	return cmp.Or(s.withArchive(src, c, horizon), l)
 }
@@ -263,8 +267,13 @@ func (s *snapshot) addLedgers(t *health.Timeline, hosts []string) {
 		hosts = []string{""}
 	}
 	for _, host := range hosts {
-		if entries := s.ledgerOf(s.sourceOn(t.Status, host)).entriesOf(t.Status.Job.Name); len(entries) > 0 {
+		src := s.sourceOn(t.Status, host)
+		l := s.ledgerOf(src)
+		if entries := l.entriesOf(t.Status.Job.Name); len(entries) > 0 {
 			t.Ledgers = append(t.Ledgers, entries)
+		}
+		if l != nil && l.isPartial && src.host != "" {
+			t.PartlyKnown = append(t.PartlyKnown, src.host)
 		}
 	}
 }

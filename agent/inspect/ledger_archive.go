@@ -20,6 +20,8 @@ import (
 const (
 	// maxOutageRecords limits the records of a chain that are read to find its problems.
 	maxOutageRecords = 100_000
+	// maxArchivedHosts is the size of the largest cluster in which a node also reads the outages of the other hosts.
+	maxArchivedHosts = 16
 	// startsEarly is how much earlier than its firing a run may have started, according to the clock of its node.
 	startsEarly = time.Minute
 	// A summary is rebuilt after summaryLife, or after pendingLife if it can change without a recent record.
@@ -100,7 +102,7 @@ func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon ti
 	for i, j := range c.Jobs {
 		j.Earlier = o.entries[i]
 	}
-	return &chainLedger{ledger.Read(c), o.from}
+	return &chainLedger{Ledger: ledger.Read(c), completeFrom: o.from}
 }
 
 func (s *snapshot) isCurrent(o *outage, recent *ledger.Chain) bool {

@@ -25,6 +25,7 @@ func (in *Inspector) Standings(job *scheduler.JobStatus, node string, at time.Ti
 	for _, e := range entries {
 		standing := api.Standing{
 			First: api.At(e.First), Last: api.At(e.Last), Count: e.Count, Standing: string(e.Standing), Reason: e.Reason(), Problem: e.IsProblem,
+			Node: src.host,
 		}
 		if e.Run != nil {
 			standing.RunID = e.Run.ID

@@ -18,7 +18,7 @@ func (c *Chain) entryOf(j *Job, r *Round) Entry {
 		e.repeatedAt = timing.Later(e.repeatedAt, b.repeatedAt)
 	}
 
-	own, trials := j.splitTrials(j.runs[key(firing)], r.trialsOfSources(j))
+	own, trials := j.splitTrials(j.runs[key(firing)], r.trialsSoFar())
 	e.trials = trials
 	if len(c.Jobs) == 1 {
 		own = withoutCancelledRepeats(own, j.missOf(firing) != nil)

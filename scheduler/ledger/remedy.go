@@ -48,18 +48,29 @@ func (c *Chain) remedyOf(e *Entry, r *Round) Remedy {
 	hasBegun := len(c.Jobs) > 1 && r.Has(func(other *Entry) bool { return other.Run != nil }) // A user may have begun the round.
 	values := e.valuesRemedy()
 	switch {
-	case e.Cause == Blocked && e.manualSuccess() == nil:
+	case e.Cause == Blocked && !c.mayBeDoneByHand(e):
 		return c.unblock(e, r)
 	case e.Job.Approval:
 		return Remedy{Action: Approve}
 	case !hasBegun && (r.IsUnlisted || !c.schedule().has(r.First)):
 		return Remedy{Action: Reschedule}
-	case len(c.Jobs) > 1 && !e.GoesOn() && e.manualSuccess() != nil && e.Job.hasOwnValues(e.manualSuccess(), e.Run):
+	case len(c.Jobs) > 1 && !e.GoesOn() && c.mayBeDoneByHand(e):
 		return r.continueAfter(e)
 	case e.Cause == Failed && e.Run.Outcome == history.Cancelled && e.Run.Code == history.Requested:
 		return Remedy{Action: Repeat, Missing: values.Missing}
 	}
 	return values
+}
+
+// mayBeDoneByHand reports whether a manual run may have done the work of a firing. One run can stand only for the newest firing
+// before it.
+func (c *Chain) mayBeDoneByHand(e *Entry) bool {
+	run := e.manualSuccess()
+	if run == nil {
+		return false
+	}
+	next := c.schedule().next(e.First)
+	return (next.IsZero() || next.After(run.StartedAt)) && e.Job.hasOwnValues(run, e.Run)
 }
 
 // valuesRemedy returns the remedy that the values of a failure allow.

@@ -18,26 +18,26 @@ func OwnRuns(job *jobspec.Job, runs []*history.Run, wasDue bool) []*history.Run 
 	return own
 }
 
-// splitTrials divides the runs for one firing, which are in order. ofSources lists the trials of the jobs from which the job
-// receives values, because a run with such values is a trial too.
-func (j *Job) splitTrials(runs, ofSources []*history.Run) (own, trials []*history.Run) {
+// splitTrials divides the runs for one firing, which are in order. earlierTrials lists the trials of the earlier jobs,
+// because a step that a trial has started is a trial too.
+func (j *Job) splitTrials(runs, earlierTrials []*history.Run) (own, trials []*history.Run) {
 	if len(runs) == 0 || runs[0].RepeatedAt.IsZero() {
-		return j.split(runs, ofSources, true)
+		return j.split(runs, earlierTrials, true)
 	}
 	wasDue := j.missOf(runs[0].Firing) != nil
 	for skip := range j.skipsOf(runs[0].Firing) {
 		wasDue = wasDue || skip.Code == outcome.CodePaused
 	}
-	return j.split(runs, ofSources, wasDue)
+	return j.split(runs, earlierTrials, wasDue)
 }
 
-func (j *Job) split(runs, ofSources []*history.Run, wasDue bool) (own, trials []*history.Run) {
+func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trials []*history.Run) {
 	var earlier *history.Run
 	for _, run := range runs {
 		inSameRepeat := func(trial *history.Run) bool { return trial.RepeatedAt.Equal(run.RepeatedAt) }
 		beginsRound := earlier == nil && !j.IsStep() && !wasDue
 		isOwn := run.RepeatedAt.IsZero() || beginsRound || j.hasOwnValues(run, earlier)
-		if isOwn && !slices.ContainsFunc(ofSources, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
+		if isOwn && !slices.ContainsFunc(earlierTrials, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
 			own = append(own, run)
 			if earlier == nil || run.Values != nil { // An inferred record has no values.
 				earlier = run
@@ -100,15 +100,10 @@ func (j *Job) parameter(name string) *jobspec.Parameter {
 	return nil
 }
 
-// trialsOfSources returns the trials of the jobs in a round from which a job receives values.
-func (r *Round) trialsOfSources(j *Job) (trials []*history.Run) {
-	if len(j.Parameters) == 0 {
-		return nil
-	}
+// trialsSoFar returns the trials of the jobs that already have their entries.
+func (r *Round) trialsSoFar() (trials []*history.Run) {
 	for i := range r.Entries {
-		if e := &r.Entries[i]; len(e.trials) > 0 && slices.Contains(j.Sources(), e.Job.Name) {
-			trials = append(trials, e.trials...)
-		}
+		trials = append(trials, r.Entries[i].trials...)
 	}
 	return trials
 }

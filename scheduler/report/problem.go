@@ -72,6 +72,9 @@ func (r *Report) problemLine() string {
 	if line := r.errorLineMissingFrom(text); line != "" {
 		text += "; output: " + first(line, maxTitle)
 	}
+	if r.recovered() && r.Problem.Repair != "" { // Nothing else tells the reader about the firings that stay undone.
+		text += ". " + r.Problem.Repair
+	}
 	return oneLine(text)
 }
 

@@ -79,14 +79,14 @@ func TestLongOutageStaysAProblemUntilItsLastFiringIsSettled(t *testing.T) {
 
 func TestRecoveryNamesTheFiringsThatStayUndone(t *testing.T) {
 	inLedgerPlaces(t, func(s *repairShop) {
-		s.define(scheduledJob("j", "3-6 * * * *"))
+		s.define(scheduledJob("j", "*/2 3-5 * * * * *"))
 		s.broken.Store("j", true)
-		s.sleepUntil(5*time.Minute + 30*time.Second)
+		s.sleepUntil(5*time.Minute + time.Second)
 		s.broken.Clear()
 		s.sleepUntil(9 * time.Minute)
 		sent := s.received("onProblem")
 		require.Len(s.t, sent, 2, "messages")
-		assert.Contains(s.t, sent[1].Text, "Still undone: 3 firings", "recovery")
+		assert.Contains(s.t, sent[1].Text, "Still undone: 61 firings", "recovery")
 		assert.Contains(s.t, sent[1].Text, "yacron2 repair j -from "+s.minute(3)+" -to "+s.minute(5), "recovery")
 	})
 }

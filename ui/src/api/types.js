@@ -214,6 +214,7 @@
  * @property {number} count
  * @property {StandingName} standing
  * @property {string} [reason]
+ * @property {string} [node]
  * @property {boolean} [problem]
  * @property {string} [run_id]
  * @property {Dismissal} [dismissal]
