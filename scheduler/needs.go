@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -92,6 +93,9 @@ func (f *lackFinder) checkProgram(p neededProgram) string {
 // shellSyntax lists the characters that have a special meaning to a shell.
 const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 
+// preamble matches the comments and the commands such as "set -eu" with which a shell command begins.
+var preamble = lazyregexp.New(`^(?:\s|#.*|set[ \t][-+\w \t]*(?:[ \t]#.*|[;\n]|&&))*`)
+
 // programsOf returns the programs that a job certainly needs. In a shell command, only a leading absolute path
 // counts, because any other word may be a function or a builtin.
 func programsOf(j *jobspec.Job) []string {
@@ -100,10 +104,10 @@ func programsOf(j *jobspec.Job) []string {
 	}
 	argv, _ := j.Argv(nil)
 	programs := []string{argv[0]}
-	words := strings.Fields(j.Command.Line)
+	script := preamble().ReplaceAllString(j.Command.Line, "")
+	words := strings.Fields(script)
 	startsWithPath := len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax)
-	script := strings.ReplaceAll(strings.TrimSpace(j.Command.Line), "\\\n", " ")
-	firstLine, _, _ := strings.Cut(script, "\n")
+	firstLine, _, _ := strings.Cut(strings.ReplaceAll(script, "\\\n", " "), "\n")
 	hasFallback := strings.Contains(firstLine, "||")
 	if startsWithPath && !hasFallback {
 		programs = append(programs, words[0])
