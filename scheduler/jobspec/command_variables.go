@@ -8,6 +8,8 @@ import (
 )
 
 var (
+	// commentLine matches a line that has only a comment.
+	commentLine = lazyregexp.New(`(?m)^[ \t]*#.*`)
 	// variableRead matches $NAME, and ${NAME with the operator that follows if that handles an unset variable.
 	variableRead = lazyregexp.New(`\$(\w+)|\$\{#?(\w+)(:?[-=+])?`)
 	// assignment matches NAME=value.
@@ -17,9 +19,9 @@ var (
 )
 
 // RequiredVariables returns the sorted names of the variables that the command reads, but neither assigns nor gives a
-// default. It searches the text without parsing it, so quotes do not hide a variable.
+// default. It searches the text without parsing it, so quotes do not hide a variable. Lines of comment do not count.
 func (c Command) RequiredVariables() []string {
-	text := c.text()
+	text := commentLine().ReplaceAllString(c.text(), "")
 	required, provided := variablesIn(text)
 	for _, m := range assignment().FindAllStringSubmatch(text, -1) {
 		if read, _ := variablesIn(m[2]); !slices.Contains(read, m[1]) { // NAME=$NAME only passes the variable on.

@@ -28,6 +28,8 @@ func TestRequiredVariables(t *testing.T) {
 		`A="Bearer $A" x; B=$C x $B`:           "A C",
 		`x --A=1 $A`:                           "A",
 		`for A in B; do x $A $B; done`:         "B",
+		"# was $A\nx $B":                       "B",
+		"  # set A=1, or read B\nx $A $B":      "A B",
 		`read -r A B <file; x $A $B`:           "",
 	} {
 		assert.Equal(t, want, strings.Join(Command{Line: line}.RequiredVariables(), " "), "variables of %s", line)
