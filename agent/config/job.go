@@ -63,6 +63,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.excludeAllButOne()
 	b.shippedFiles()
 	b.shellOptions()
+	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()
 	b.environment()
 	b.parameters()

@@ -206,6 +206,23 @@ func TestCommandThatCannotBeParsed(t *testing.T) {
 	}
 }
 
+func TestInterpreterLineOfACommand(t *testing.T) {
+	for keys, warns := range map[string]bool{
+		`command: "#!/bin/bash\nx"`:                           true,
+		`command: "#!/usr/bin/env python3\nx", shell: bash`:   true,
+		`command: "#!/usr/bin/env bash\nx", shell: /bin/bash`: false,
+		`command: "#!/bin/sh\nx"`:                             false,
+	} {
+		_, diags := Define(Sources{Inline: []Inline{{"a.yaml", oneJob("name: a, schedule: manual, " + keys)}}})
+		if !warns {
+			assert.Empty(t, diags, "diagnostics for %s", keys)
+			continue
+		}
+		require.Len(t, diags, 1, "diagnostics for %s", keys)
+		assert.Contains(t, diags[0].Message, "the #! line of a command has no effect", "message")
+	}
+}
+
 func TestErrorsKeepTheirLineNumbers(t *testing.T) {
 	const script = "yes |\nhead -n 1\necho a | cat\nno-such-program"
 	argv, env := mustLoad(t, testHost{}, yamlFile(oneJob("name: a, schedule: manual, command: "+strconv.Quote(script)))).Jobs[0].Argv(os.Environ())

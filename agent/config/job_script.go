@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // shippedFiles reads the keys script and files. All nodes read the files, even those that never run the job, because the
@@ -131,6 +132,21 @@ func interpreterOf(text []byte) []string {
 		return []string{words[:i], strings.TrimSpace(words[i:])}
 	}
 	return []string{words}
+}
+
+// warnOfIgnoredInterpreter warns of a command whose #! line does not name the job's shell. The line is only a comment there, so
+// that a test of bash such as [[ would fail in /bin/sh, and the command would take the wrong branch.
+func (b *jobBuilder) warnOfIgnoredInterpreter() {
+	interpreter := interpreterOf([]byte(b.job.Command.Line))
+	if interpreter == nil {
+		return
+	}
+	shell := run.ShellArgv(b.all.str("shell"), "")[0]
+	isShell := func(word string) bool { return path.Base(word) == path.Base(shell) }
+	if !slices.ContainsFunc(strings.Fields(strings.Join(interpreter, " ")), isShell) {
+		b.warn(b.commandValue().pos, "command", "the #! line of a command has no effect: the job's shell is "+shell,
+			"name the interpreter in shell, or move the command to a file and name that in script")
+	}
 }
 
 const editorFaultHint = `save the file as UTF-8 without a byte order mark, and with Unix line endings; in Git, add "* text=auto eol=lf" to .gitattributes`
