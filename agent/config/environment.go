@@ -199,7 +199,7 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name, or an export whose value is not literal",
 			"write NAME=value without spaces in the name; after export, write one variable with a literal value")
 	}
 	if f.invisible != "" {

@@ -94,7 +94,7 @@ jobs: [{name: a, command: "` + command + `", schedule: "@daily", user: alice}]
 `}}})
 		require.Len(t, diags, warnings, "diagnostics of %q", command)
 		if warnings > 0 {
-			assert.Contains(t, diags[0].Hint, "{key: TOKEN, fromEnvVar: TOKEN}", "hint for %q", command)
+			assert.Contains(t, diags[0].Hint, "TOKEN: {fromEnvVar: TOKEN}", "hint for %q", command)
 		}
 	}
 }

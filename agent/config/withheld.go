@@ -31,7 +31,7 @@ func (b *jobBuilder) warnServiceVariables() {
 	}
 	for _, name := range b.missingVariables(b.serviceEnv) {
 		b.warn(b.commandValue().pos, "command", "the job does not inherit "+name+", which belongs to the agent's systemd service",
-			"set it in environment: {key: "+name+", value: ...}")
+			"set "+name+" in environment")
 	}
 }
 

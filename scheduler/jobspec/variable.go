@@ -93,7 +93,7 @@ func (j *Job) SetsVariable(name string) bool {
 
 // WithheldHint says what to do if a command requires a variable that is withheld from its job.
 func WithheldHint(name string) string {
-	return "pass it on in environment: {key: " + name + ", fromEnvVar: " + name + "}, or write ${" + name + "-} if the command does not need the agent's value"
+	return "add " + name + ": {fromEnvVar: " + name + "} to environment, or write ${" + name + "-} if the command does not need the agent's value"
 }
 
 // MissingValue returns why a run cannot start if the variable has a MissingSource, and otherwise "".
