@@ -8,11 +8,13 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -93,4 +95,14 @@ func TestCommandsFindTheAgent(t *testing.T) {
 	}
 	require.NoError(t, os.Remove(own))
 	runWithSockets("reload").expect(t, exitFailed, nil, []string{"reached packaged"})
+}
+
+// The error names the default port, although the agent may be running without its socket.
+func TestUnreachableAgentNamesThePrivateSocket(t *testing.T) {
+	unreachable := &api.UnreachableError{Address: api.DefaultAddress, Err: net.ErrClosed}
+	c := &command{}
+	c.Account.Socket = "/state/default.sock"
+	assert.Contains(t, strings.Join(c.explain(unreachable).hints, "\n"), c.Account.Socket, "hints")
+	c.address = api.DefaultAddress
+	assert.NotContains(t, strings.Join(c.explain(unreachable).hints, "\n"), c.Account.Socket, "hints with -address")
 }

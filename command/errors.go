@@ -91,7 +91,11 @@ func (c *command) explain(err error) *failure {
 	case unreachable != nil && errors.Is(unreachable.Err, fs.ErrPermission):
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
 	case unreachable != nil:
-		return failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
+		f := failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
+		if c.address == "" && c.Account.Socket != "" {
+			return f.withHint("no agent of this account answers on %s either; an agent that cannot create that socket says why in its log", c.Account.Socket)
+		}
+		return f
 	case errors.Is(err, errNotEnded):
 		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shellJoin("yacron2", "why", c.job))
 	case errors.Is(err, api.ErrNotAgent):
