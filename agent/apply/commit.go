@@ -98,7 +98,7 @@ func (h head) precedes(s *bundle.Signed) bool {
 func conflict(h head) error { return fmt.Errorf("%w: the current one is %d", ErrConflict, h.Version) }
 
 // receive verifies a version that a client has sent, and returns it with its archive. The client may omit the
-// archive of a kept version.
+// archive of a kept version. It also offers the version's changes to the other nodes.
 func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []byte, err error) {
 	if n.cfg.Current().Role.Worker {
 		return v, nil, ErrWorker
@@ -123,10 +123,13 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	if err := n.checkPreviousMembers(files); err != nil {
 		return v, nil, err
 	}
-	if b.ReplaceProject {
-		return v, archive, nil
+	if !b.ReplaceProject {
+		if err := n.checkSameProject(files); err != nil {
+			return v, nil, err
+		}
 	}
-	return v, archive, n.checkSameProject(files)
+	n.offerChanges(v.Signed, files.Files)
+	return v, archive, nil
 }
 
 // checkSameProject returns an error if the current version names a project and next does not belong to that project.

@@ -5,6 +5,7 @@
 //
 //	commit.go   the node that was asked has each reachable node check the version, and then commits it
 //	check.go    a node verifies the signature, fetches the archive, stores it, and loads it on trial
+//	download.go a node that has the previous version fetches only the files that have changed
 //	result.go   an error on a voter rejects the version; one on a worker only if the version causes it
 //	confined.go a confined worker can neither reject nor hold up a version
 //	head.go     the commit is one compare-and-swap of an agreed value, which names the version by its hash

@@ -197,35 +197,6 @@ func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, err
 	return archive, n.versions.put(v, archive)
 }
 
-// download fetches the archive of a version from a node. On a slow link, the download for a check may still be running
-// when the version is committed, so concurrent calls share one download. The download continues after ctx has ended.
-func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) ([]byte, error) {
-	done := n.downloads.DoChan(s.Hash, func() (any, error) { return n.fetchChunks(n.ctx, node, s) })
-	select {
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case result := <-done:
-		return result.Val.([]byte), result.Err
-	}
-}
-
-func (n *Node) fetchChunks(ctx context.Context, node string, s *bundle.Signed) (archive []byte, err error) {
-	for len(archive) <= bundle.MaxArchive {
-		r, err := n.cfg.Ask(ctx, node, Request{Fetch: s.Hash, Offset: int64(len(archive))})
-		if err != nil {
-			return nil, err
-		}
-		archive = append(archive, r.Chunk...)
-		if len(r.Chunk) < chunkSize {
-			break
-		}
-	}
-	if bundle.Hash(archive) != s.Content {
-		return nil, bundle.ErrContent
-	}
-	return archive, nil
-}
-
 // fetchHistory downloads the earlier versions that this node has missed, and reports whether the history is complete.
 // It stops early if a sync is pending. Each version is authenticated by the hash in its successor, so its signer does
 // not need to be trusted any more.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/ssh"
@@ -68,6 +69,7 @@ type Node struct {
 	checks    checks
 	dryRuns   dryRuns
 	downloads singleflight.Group // by the hash of the version
+	offer     atomic.Pointer[offer]
 	changes   changes
 	window    window
 	doubt     doubt

@@ -122,7 +122,7 @@ func TestNodeVerifiesWhatPeersOffer(t *testing.T) {
 		{n.next(n.key, now, func(s *bundle.Statement) { s.Previous = bundle.Hash(nil) }), "is based on a version 2 that differs", 0},
 		{first, "never goes back", 0},
 		{loser, "never goes back", 0},
-		{swapped, "do not match the signed hash", 1},
+		{swapped, "do not match the signed hash", 2}, // the changes, and then the archive
 	} {
 		n.chunks = 0
 		err := n.follow(t.Context(), test.b)

@@ -29,6 +29,8 @@ type Request struct {
 
 	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
 	Offset int64  `json:"offset,omitempty"` // start at this byte; if negative, send the signed statement instead
+	// Changes says that the node has the previous version, so the changes since then may replace the archive.
+	Changes bool `json:"changes,omitempty"`
 
 	Update bool   `json:"update,omitempty"` // send the head that a majority has, for a node without a vote
 	Commit string `json:"commit,omitempty"` // with Update: first commit the checked version with this hash
@@ -68,7 +70,7 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	case q.DryRun != nil:
 		return n.awaitCheck(ctx, *q.DryRun, q.From), nil
 	case q.Fetch != "":
-		return n.send(q.Fetch, q.Offset)
+		return n.send(q)
 	case q.Update && q.Commit == "":
 		r.Agreed, err = n.readHead(ctx)
 		return r, err
@@ -98,8 +100,12 @@ func (n *Node) state() Reply {
 	return r
 }
 
-// send returns a version's statement, or a chunk of its archive.
-func (n *Node) send(hash string, offset int64) (Reply, error) {
+// send returns a version's statement, or a chunk of its archive or of its changes.
+func (n *Node) send(q Request) (Reply, error) {
+	hash, offset := q.Fetch, q.Offset
+	if o := n.offer.Load(); q.Changes && o != nil && o.hash == hash && offset >= 0 {
+		return chunkOf(bytes.NewReader(o.changes), offset)
+	}
 	if archive, ok := n.dryRuns.archive(hash); ok && offset >= 0 {
 		return chunkOf(bytes.NewReader(archive), offset)
 	}

@@ -3,7 +3,7 @@
 //
 // A signer signs a small [Statement] with an SSH key, in OpenSSH's signature format. The statement names the
 // archive with the files by its hash. So a node checks the signature before it fetches the archive, and the hash
-// before it unpacks it.
+// before it uses any file.
 package bundle
 
 import (

@@ -102,6 +102,7 @@ var (
 	applyQuestion = section{
 		"fetch":   allow,
 		"offset":  allow,
+		"changes": allow,
 		"update":  allowIf(seldom), // Without commit, it reads the current version.
 		"commit":  refuse,
 		"check":   refuse,

@@ -189,7 +189,7 @@ func TestRogueSendsEachRequest(t *testing.T) {
 		return string(response.Records)
 	})
 	want := strings.Fields(`changes excerpt question
-		question.apply question.apply.fetch question.apply.offset question.apply.update question.drained`)
+		question.apply question.apply.changes question.apply.fetch question.apply.offset question.apply.update question.drained`)
 	if !slices.Equal(got, want) {
 		t.Errorf("these reach the agent: %q", got)
 	}
