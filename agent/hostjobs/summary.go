@@ -99,18 +99,51 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 
 // Find describes the job of a host, as far as the history knows it. It reports whether the host has the job.
 func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
+	return Finder{}.Find(host, name, now)
+}
+
+// Finder is for finding the jobs of many hosts. Most hosts of a fleet have the same jobs, so it decodes equal summaries only
+// once. It keeps them all, and is not safe for concurrent use.
+type Finder map[summaryKey]*decodedSummary
+
+type summaryKey struct{ job, data string }
+
+type decodedSummary struct {
+	Summary
+	definition *jobspec.Job
+}
+
+// decode returns nil if an annotation's data is not valid. If the job has no annotation, found is false.
+func (f Finder) decode(job string, data []byte, found bool) *decodedSummary {
 	s := Summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
-	annotation, _, found := host.Current(summaryKind, name)
-	if found && json.Unmarshal(annotation.Data, &s) != nil {
-		return scheduler.JobStatus{}, false
+	if !found {
+		return &decodedSummary{s, s.job(job)}
 	}
+	if known := f[summaryKey{job, string(data)}]; known != nil {
+		return known
+	}
+	if json.Unmarshal(data, &s) != nil {
+		return nil
+	}
+	decoded := &decodedSummary{s, s.job(job)}
+	f[summaryKey{job, string(data)}] = decoded
+	return decoded
+}
+
+// Find is like the function [Find].
+func (f Finder) Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
+	annotation, _, found := host.Current(summaryKind, name)
 	if !found { // a lease store may have dropped the annotation before this node has read it
 		last := host.ClusterRuns(name, 1)
 		if len(last) == 0 || !last[0].HostJob {
 			return scheduler.JobStatus{}, false
 		}
 	}
-	job := s.job(name)
+	s := f.decode(name, annotation.Data, found)
+	if s == nil {
+		return scheduler.JobStatus{}, false
+	}
+	job := new(*s.definition)
 	status := scheduler.JobStatus{
 		Job: job, Host: host.Node(), Delay: s.Delay, Chained: s.Chained, Late: s.Late, Blocked: s.Blocked, Awaiting: s.Awaiting,
 		ExemptOnHost: s.Exempt, Lineage: s.bounded(),

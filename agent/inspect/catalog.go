@@ -13,7 +13,16 @@ import (
 
 // OnHost returns the own job of another host.
 func (in *Inspector) OnHost(node, name string) (scheduler.JobStatus, bool) {
-	job, ok := hostjobs.Find(in.cfg.History.Host(node), name, in.clock.Now())
+	return in.findOnHost(hostjobs.Finder{}, node, name)
+}
+
+// OnHost is like Inspector.OnHost, but faster for many hosts.
+func (s *snapshot) OnHost(node, name string) (scheduler.JobStatus, bool) {
+	return s.findOnHost(s.finder, node, name)
+}
+
+func (in *Inspector) findOnHost(finder hostjobs.Finder, node, name string) (scheduler.JobStatus, bool) {
+	job, ok := finder.Find(in.cfg.History.Host(node), name, in.clock.Now())
 	if !ok {
 		return job, false
 	}
@@ -39,12 +48,12 @@ func (in *Inspector) SomeOfOtherHosts(selects func(host, name string) bool) (job
 	if in.local.Config().Cluster == nil {
 		return nil
 	}
-	isMember := in.local.memberTest()
+	isMember, finder := in.local.memberTest(), hostjobs.Finder{}
 	for _, known := range in.cfg.History.HostJobs() {
 		if known.Node == in.local.Name() || !selects(known.Node, known.Job) || !isMember(known.Node) {
 			continue
 		}
-		if job, ok := in.OnHost(known.Node, known.Job); ok {
+		if job, ok := in.findOnHost(finder, known.Node, known.Job); ok {
 			jobs = append(jobs, job)
 		}
 	}

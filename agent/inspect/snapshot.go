@@ -35,6 +35,7 @@ type snapshot struct {
 
 	otherHosts map[string][]health.Host // by name, which several hosts can claim
 	hostJobs   func() map[string][]string
+	finder     hostjobs.Finder
 	isMember   func() func(node string) bool
 
 	// Only jobs with problems need these.
@@ -70,6 +71,7 @@ func (in *Inspector) snapshot() *snapshot {
 	s.assuredPerJob = sync.OnceValue(in.cfg.History.AssuredPerJob)
 	s.oldMembers = sync.OnceValue(func() []string { return in.MembersBefore("0.12") })
 	s.hostJobs = sync.OnceValue(s.findHostJobs)
+	s.finder = hostjobs.Finder{}
 	s.isMember = sync.OnceValue(in.local.memberTest)
 	return s
 }
