@@ -53,6 +53,10 @@ type outageBasis struct {
 
 // outageCache is safe for concurrent use.
 type outageCache struct {
+	// summarizing is held while the archive is read. A long outage takes seconds and much memory, and several callers
+	// usually need it at the same time.
+	summarizing sync.Mutex
+
 	mu    sync.Mutex
 	byKey map[chainKey]*outage
 	swept time.Time
@@ -86,16 +90,11 @@ func (c *outageCache) put(key chainKey, o *outage) {
 // withArchive returns the ledger of a chain whose problems reach back beyond its recent records, or nil if the archive cannot
 // be read.
 func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon time.Time) *chainLedger {
-	o := s.outages.get(src.key())
-	if o != nil && !s.isCurrent(o, recent) {
-		o = nil
-	}
+	o := s.currentOutage(src, recent)
 	if o == nil || o.cut.Before(horizon) {
-		// The newer half of the recent records stays outside, so that the summary lasts for a while.
-		if o = s.summarize(src, recent, o, horizon.Add(s.now.Sub(horizon)/2).Truncate(time.Second).Add(time.Second)); o == nil {
+		if o = s.updateOutage(src, recent, horizon); o == nil {
 			return nil
 		}
-		s.outages.put(src.key(), o)
 	}
 	c := recent.Clone()
 	c.Period.First = o.cut
@@ -103,6 +102,29 @@ func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon ti
 		j.Earlier = o.entries[i]
 	}
 	return &chainLedger{Ledger: ledger.Read(c), completeFrom: o.from}
+}
+
+// currentOutage returns the kept outage of a chain, or nil if it is missing or outdated.
+func (s *snapshot) currentOutage(src chainSource, recent *ledger.Chain) *outage {
+	if o := s.outages.get(src.key()); o != nil && s.isCurrent(o, recent) {
+		return o
+	}
+	return nil
+}
+
+// updateOutage returns an outage that reaches the horizon, or nil if the archive cannot be read.
+func (s *snapshot) updateOutage(src chainSource, recent *ledger.Chain, horizon time.Time) *outage {
+	s.outages.summarizing.Lock()
+	defer s.outages.summarizing.Unlock()
+	o := s.currentOutage(src, recent)
+	if o != nil && !o.cut.Before(horizon) { // Another caller has just made it.
+		return o
+	}
+	// The newer half of the recent records stays outside, so that the summary lasts for a while.
+	if o = s.summarize(src, recent, o, horizon.Add(s.now.Sub(horizon)/2).Truncate(time.Second).Add(time.Second)); o != nil {
+		s.outages.put(src.key(), o)
+	}
+	return o
 }
 
 func (s *snapshot) isCurrent(o *outage, recent *ledger.Chain) bool {
