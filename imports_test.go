@@ -90,7 +90,7 @@ var mayImport = map[string][]string{
 	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
-	"scheduler/ledger":  {"election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/timing", "internal/wallclock"},
+	"scheduler/ledger":  {"election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/lists", "internal/timing", "internal/wallclock"},
 	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/lists", "internal/timing"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
 

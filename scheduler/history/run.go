@@ -172,7 +172,10 @@ func (r *Run) Printed() (lines uint64, known bool) {
 
 // compareRuns orders runs by their end.
 func compareRuns(a, b *Run) int {
-	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
+	if order := a.FinishedAt.Compare(b.FinishedAt); order != 0 { // cmp.Or would always compare the IDs too.
+		return order
+	}
+	return cmp.Compare(a.ID, b.ID)
 }
 
 // AttemptID identifies the run among the attempts of its firing.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/outcome"
@@ -152,7 +153,7 @@ func (c *Chain) candidates() []Firings {
 			add(Firings{Span: within, Count: r.count - 2, IsUnlisted: true})
 		}
 	}
-	return slices.SortedFunc(maps.Values(found), func(a, b Firings) int { return a.sample().Compare(b.sample()) })
+	return lists.Map(slices.Sorted(maps.Keys(found)), func(at int64) Firings { return found[at] })
 }
 
 // visitUnsuccessful calls visit with the firings of each record that may leave work undone.

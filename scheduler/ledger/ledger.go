@@ -3,6 +3,7 @@ package ledger
 import (
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
@@ -31,9 +32,7 @@ func Read(c *Chain) *Ledger {
 		}
 		l.WithoutFiring = append(l.WithoutFiring, c.startsWithoutFiring(j)...)
 	}
-	for _, f := range c.candidates() {
-		l.Rounds = append(l.Rounds, c.roundOf(f))
-	}
+	l.Rounds = lists.Map(c.candidates(), c.roundOf)
 
 	for i := range l.WithoutFiring {
 		l.note(&l.WithoutFiring[i])
