@@ -201,6 +201,14 @@ func (s *nodeSetup) save(id *roster.Identity) error {
 
 // finish writes the configuration file, unless there is a cluster section.
 func (s *nodeSetup) finish(c *command, distribution string) error {
+	// Nothing is printed until all files are written, because a closed pipe ends the command.
+	stdout, printed := c.Stdout, new(bytes.Buffer)
+	c.Stdout = printed
+	defer func() {
+		c.Stdout = stdout
+		c.printf("%s", printed)
+	}()
+
 	if err := s.writeApply(c); err != nil {
 		return err
 	}
