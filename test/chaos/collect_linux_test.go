@@ -180,6 +180,11 @@ func (r *run) collectProblems(n *testcluster.Node) {
 	if err != nil {
 		open = []api.OpenProblem{{Kind: api.KindTrouble, Cause: "it does not list its problems: " + err.Error()}}
 	}
+	for _, p := range open {
+		if p.Code == api.CodeUndone {
+			r.dismissUndone(ctx, n, p.Job)
+		}
+	}
 	r.withEvidence(func(e *judge.Evidence) {
 		before := e.StillOpen[n.NodeName]
 		isNew := func(p api.OpenProblem) bool {

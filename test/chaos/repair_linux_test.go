@@ -88,6 +88,23 @@ func dismissNewest(ctx context.Context, client *api.Client) {
 	}
 }
 
+// dismissUndone does what an operator must do to end the problem of a job with onMissed: run-all whose firings the faults have left
+// undone. The rules check that these firings have not succeeded, and that the problem then ends.
+func (r *run) dismissUndone(ctx context.Context, n *testcluster.Node, job string) {
+	plan, _ := n.Client.RepairPlan(ctx, api.RepairQuery{Jobs: []string{job}}) // The problem stays after an error.
+	r.withEvidence(func(e *judge.Evidence) {
+		for _, w := range plan.Work {
+			for _, f := range w.Firings {
+				e.Undone = append(e.Undone, judge.UndoneFiring{Job: firstName(w.Steps[0]), Host: r.setup.nodeOf(w.Host), Firing: f.Firing.Time})
+			}
+		}
+	})
+	for _, d := range plan.Dismissals {
+		d.Note = "not needed"
+		_ = n.Client.Dismiss(ctx, d) // The next pass tries again.
+	}
+}
+
 // collectStandings asks the voters in turn what has become of the firings of the repaired job.
 func (r *run) collectStandings(pass int) {
 	var firings []time.Time

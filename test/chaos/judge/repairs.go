@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,12 @@ func IsDismissed(firing time.Time) bool { return firing.Unix()%int64(5*RepairedP
 
 // NodeStanding is the api.Standing.Standing of a firing, according to a node.
 type NodeStanding struct{ Node, Standing string }
+
+// UndoneFiring is a firing that a plain repair would start. Host is set if each host runs the job for itself.
+type UndoneFiring struct {
+	Job, Host string
+	Firing    time.Time
+}
 
 // RepairedFirings returns the firings of RepairedJob that are judged.
 func (e *Evidence) RepairedFirings() (firings []time.Time) {
@@ -84,6 +91,13 @@ func wrongStanding(e *Evidence) Verdict {
 		v.Cases++
 		if hasSucceeded := e.hasRepairedSuccess(firing); hasSucceeded != (said.Standing == api.StandingDone) && !e.showsDismissal(firing) {
 			v.add(RepairedJob, firing, said.Node, firing, "has the standing %q, although its success is %t", said.Standing, hasSucceeded)
+		}
+	}
+	for _, u := range e.Undone {
+		v.Cases++
+		isItsSuccess := func(r Run) bool { return r.Firing.Equal(u.Firing) && r.succeeded() && cmp.Or(u.Host, r.Node) == r.Node }
+		if slices.ContainsFunc(e.runsOf(u.Job), isItsSuccess) {
+			v.add(u.Job, u.Firing, u.Host, u.Firing, "is said to be undone, although it has succeeded")
 		}
 	}
 	return v

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -57,4 +58,13 @@ func TestRuleAboutStandings(t *testing.T) {
 		w.Standings = map[int64]NodeStanding{at(60).Unix(): {"a", c.standing}}
 		assert.Equal(t, c.passes, wrongStanding(&w.Evidence).Findings == nil, "whether the rule accepts %q after the exit codes %v", c.standing, c.exits)
 	}
+}
+
+func TestFiringThatHasSucceededIsNotUndone(t *testing.T) {
+	w := healthy()
+	run := w.Runs[0]
+	w.Undone = []UndoneFiring{{Job: run.Job, Firing: run.Firing.Add(time.Millisecond)}}
+	assert.Empty(t, wrongStanding(&w.Evidence).Findings, "findings about a firing without a run")
+	w.Undone[0].Firing = run.Firing
+	assert.Len(t, wrongStanding(&w.Evidence).Findings, 1, "findings about a firing that has succeeded")
 }
