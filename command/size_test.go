@@ -89,7 +89,7 @@ func TestSizeMisuse(t *testing.T) {
 
 // The page about sizes shows what the command prints.
 func TestSizePage(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "website", "members.md"))
+	page, err := os.ReadFile(filepath.Join("..", "website", "cluster.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,16 +30,16 @@ func TestBackupAndRestore(t *testing.T) {
 		for _, node := range loss.nodes {
 			c.replaceMachine(node)
 		}
-		c.follow(workstation, readSection(t, "restore.md", loss.section)...)
+		c.follow(workstation, readSection(t, "backup.md", loss.section)...)
 		c.awaitRestored(started.RunID)
 	}
 
 	testutil.Must(t, os.Remove(c.path(workstation, "deploy-key")))
-	c.follow(workstation, readSection(t, "restore.md", "The signing key is lost")...)
+	c.follow(workstation, readSection(t, "backup.md", "The signing key is lost")...)
 	// A new node verifies the applied version, and has only the new key.
 	c.follow(workstation, readSection(t, "backup.md", "Make a backup")...)
 	c.replaceMachine(nodes[0])
-	c.follow(workstation, readSection(t, "restore.md", "One node is lost")...)
+	c.follow(workstation, readSection(t, "backup.md", "One node is lost")...)
 	c.awaitRestored(started.RunID)
 }
 

@@ -15,31 +15,30 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// TestClusterPath follows the pages about a cluster in their order, and the how-to pages that build on them.
+// TestClusterPath follows the pages about a cluster in their order, and the sections of other pages that build on them.
 func TestClusterPath(t *testing.T) {
 	testutil.Long(t, "it starts seven agents")
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t), "web1", "web2", "db1", "db2")
 	c := buildVoters(m)
-	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
+	c.follow(workstation, readSections(t, "fleets.md", "2. Add the web servers", "4. Choose hosts for the jobs")...)
 
-	sharing := readBlocks(t, "share-work.md")
+	sharing := readSections(t, "placement.md", "1. Spread the jobs", "2. Retry on the other server")
 	replaceText(sharing, `"* * * * *"`, `"*/5 * * * * * *"`)
 	c.follow(workstation, sharing...)
 
 	c.surviveDeadHost()
-	c.follow(workstation, readBlocks(t, "chosen-hosts.md")...)
+	c.runOnChosenHosts()
 
-	const maintenance = "cluster-maintenance.md"
-	c.follow(workstation, readSection(t, maintenance, "Reboot a server")...)
+	c.follow(workstation, readSection(t, "members.md", "Reboot a server")...)
 	c.unpackArchive(workstation)
-	c.follow(workstation, readSection(t, maintenance, "Upgrade one node at a time")...)
-	c.follow(workstation, readSection(t, maintenance, "Retire a worker")...)
-	c.follow(workstation, readSection(t, "members.md", "Configure a worker with a file")...)
+	c.follow(workstation, readSection(t, "upgrade.md", "Upgrade one node at a time")...)
+	c.follow(workstation, readSection(t, "members.md", "Retire a worker")...)
+	c.follow(workstation, readSection(t, "fleets.md", "Configure a worker with a file")...)
 	c.follow(workstation, readSection(t, "members.md", "Change a role")...)
 	c.awaitAgreement("gossip")
 	c.awaitVotes()
-	c.follow(workstation, readSection(t, maintenance, "Retire a voter")...)
+	c.follow(workstation, readSection(t, "members.md", "Retire a voter")...)
 	c.awaitFiring()
 }
 
@@ -62,18 +61,24 @@ func (c cluster) surviveDeadHost() {
 	c.follow(workstation, readSection(c.t, "dead-host.md", "Bring the host back")...)
 }
 
+// runOnChosenHosts starts a shared job on some workers, and gives one worker a job of its own.
+func (c cluster) runOnChosenHosts() {
+	c.follow(workstation, readSections(c.t, "run-by-hand.md", "Start a job on another node", "Roll a job over hosts")...)
+	c.follow(workstation, readSection(c.t, "placement.md", "Give one host a job of its own")...)
+}
+
 func TestAccessForAColleague(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
 	m.start(nodes[0])
-	m.follow(nodes[0], readBlocks(t, "access.md")...)
+	m.follow(nodes[0], readSections(t, "access.md", "Give people access", "See who did what")...)
 }
 
 func TestChecksInCI(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
-	m.follow(workstation, readSection(t, "ci.md", "Complete keys in your editor")...)
-	m.follow(workstation, readSection(t, "ci.md", "Check the files in CI")...)
+	m.follow(workstation, readSection(t, "apply.md", "Complete keys in your editor")...)
+	m.follow(workstation, readSection(t, "apply.md", "Check the files in CI")...)
 }
 
 // The set-up of confined workers can be repeated, and the whole guide works although nothing can connect to them.
@@ -87,7 +92,7 @@ func TestUnattendedWorkers(t *testing.T) {
 	network.BlockInbound("web2")
 	c := buildVoters(m)
 
-	setUp := readSection(t, "many-hosts.md", "2. Add the web servers")
+	setUp := readSection(t, "fleets.md", "2. Add the web servers")
 	invite, join := setUp[0], setUp[1]
 	check := block{text: "yacron2 members", prints: regexp.MustCompile(`(?s)web1 +agreed +confined.*web2 +agreed +confined`)}
 	c.follow(workstation, invite, join, check)
@@ -103,9 +108,9 @@ func TestUnattendedWorkers(t *testing.T) {
 		t.Errorf("the second set-up has changed the members from %v to %v", before, after)
 	}
 
-	c.follow(workstation, readBlocks(t, "many-hosts.md")[len(setUp):]...)
-	c.follow(workstation, readBlocks(t, "chosen-hosts.md")...)
-	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Retire a worker")...)
+	c.follow(workstation, readSections(t, "fleets.md", "3. Add the database server", "4. Choose hosts for the jobs")...)
+	c.runOnChosenHosts()
+	c.follow(workstation, readSection(t, "members.md", "Retire a worker")...)
 
 	// web2 has left by now. The same commands bring it back, and it takes over from web1.
 	c.expectOutput(join, "Nothing was changed.*Joined the cluster")
@@ -119,7 +124,7 @@ func TestUnattendedWorkers(t *testing.T) {
 func readClusterWithJobs(t *testing.T) []block {
 	t.Helper()
 	return slices.Concat(
-		readBlocks(t, "cluster.md"),
+		readSections(t, "cluster.md", "1. Create the cluster", "3. Test a failover"),
 		readSection(t, "apply.md", "1. Connect to the cluster"),
 		readSection(t, "apply.md", "3. Define the jobs"),
 	)
@@ -129,8 +134,8 @@ func readClusterWithJobs(t *testing.T) []block {
 func buildVoters(m *machines) cluster {
 	const tick = `jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
-	c.follow(workstation, readBlocks(m.t, "cluster.md")...)
-	c.follow(workstation, readBlocks(m.t, "apply.md")...)
+	c.follow(workstation, readSections(m.t, "cluster.md", "1. Create the cluster", "3. Test a failover")...)
+	c.follow(workstation, readSections(m.t, "apply.md", "1. Connect to the cluster", "6. Undo a change")...)
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(tick, c.journal.Write()))
 	return c
 }

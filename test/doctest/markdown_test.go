@@ -71,9 +71,20 @@ func readBlocks(t *testing.T, page string) []block {
 // readSection returns the code blocks below one heading of a page.
 func readSection(t *testing.T, page, heading string) []block {
 	t.Helper()
-	blocks := slices.DeleteFunc(readBlocks(t, page), func(b block) bool { return b.heading != heading })
-	if len(blocks) == 0 {
-		t.Fatalf("%s has no code below %q", page, heading)
+	return readSections(t, page, heading, heading)
+}
+
+// readSections returns the code blocks of a page from the heading first to the end of the section last.
+func readSections(t *testing.T, page, first, last string) []block {
+	t.Helper()
+	blocks := readBlocks(t, page)
+	start := slices.IndexFunc(blocks, func(b block) bool { return b.heading == first })
+	end := slices.IndexFunc(blocks, func(b block) bool { return b.heading == last })
+	if start < 0 || end < start {
+		t.Fatalf("%s has no code from %q to %q", page, first, last)
 	}
-	return blocks
+	for end < len(blocks) && blocks[end].heading == last {
+		end++
+	}
+	return blocks[start:end]
 }

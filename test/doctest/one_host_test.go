@@ -36,13 +36,22 @@ func newHost(t *testing.T, binary string) *machines {
 
 func TestPagesThatRunAsPrinted(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{
-		"investigate.md", "run-by-hand.md", "run-once.md", "holidays.md", "change-a-job.md", "secrets.md",
-		"chains.md", "pipeline.md", "limits.md", "search-output.md", "repair.md",
+	for _, example := range []struct{ page, first, last string }{
+		{"history.md", "Find out what happened", "What is this job, and what runs tonight?"},
+		{"history.md", "Search old output", "Search old output"},
+		{"run-by-hand.md", "Run a job with a parameter", "Run past dates"},
+		{"schedules.md", "Run a job once", "Run a job once"},
+		{"schedules.md", "Skip holidays", "Skip holidays"},
+		{"jobs.md", "Change a job", "Delete a job"},
+		{"secrets.md", "1. Put the secret into a file", "3. Run the job"},
+		{"chains.md", "Write the chain", "Approvals"},
+		{"chains.md", "Wait for a file", "Run last night's round again"},
+		{"limits.md", "Limit the load", "Limit the load"},
+		{"repair.md", "Repair an outage", "3. Dismiss what nobody will repair"},
 	} {
-		t.Run(page, func(t *testing.T) {
+		t.Run(example.first, func(t *testing.T) {
 			testutil.Long(t, "it follows a page with a real agent")
-			newHost(t, testcluster.Binary(t)).follow(host, readBlocks(t, page)...)
+			newHost(t, testcluster.Binary(t)).follow(host, readSections(t, example.page, example.first, example.last)...)
 		})
 	}
 }
@@ -73,7 +82,7 @@ func TestReplaceCron(t *testing.T) {
 
 func TestRetriesAndTimeLimit(t *testing.T) {
 	testutil.Long(t, "it waits for retries and a time limit")
-	blocks := readBlocks(t, "retries.md")
+	blocks := readSections(t, "retries.md", "Retry a job that fails", "Never run a job twice at the same time")
 	replaceText(blocks, `"* * * * *"`, `"*/15 * * * * * *"`)
 	newHost(t, testcluster.Binary(t)).follow(host, blocks...)
 }
@@ -83,7 +92,7 @@ func TestNotifications(t *testing.T) {
 	testutil.Long(t, "the agent delays an alert")
 	m := newHost(t, testcluster.Binary(t))
 	slack := webhooktest.New(t, func(w http.ResponseWriter, _ int) { _, _ = io.WriteString(w, "ok") })
-	blocks := append(readBlocks(t, "notifications.md"), readBlocks(t, "hooks.md")...)
+	blocks := append(readSections(t, "alerts.md", "1. Send all problems", "3. Notice a total outage"), readSection(t, "alerts.md", "Hooks")...)
 	replaceText(blocks, "https://hooks.slack.com", slack.URL)
 	replaceText(blocks, "https://hc-ping.com", webhooktest.New(t, nil).URL)
 	for _, b := range blocks {
@@ -115,7 +124,7 @@ func slackText(t *testing.T, slack *webhooktest.Server) string {
 func TestOpenTheDashboard(t *testing.T) {
 	m := newHost(t, testcluster.Binary(t))
 	address := fmt.Sprintf("localhost:%d", testcluster.FreePorts(t, 1)[0])
-	blocks := readBlocks(t, "open-dashboard.md")
+	blocks := readSections(t, "dashboard.md", "1. Create a token", "Renew the certificate")
 	replaceText(blocks, "0.0.0.0:8443", address)
 	replaceText(blocks, "cron.example.org:8443", address)
 	m.follow(host, blocks...)
@@ -125,7 +134,7 @@ func TestUpgradeOneHost(t *testing.T) {
 	testutil.Long(t, "it builds the previous release")
 	m := newHost(t, testcluster.PreviousBinary(t))
 	m.unpackArchive(host)
-	m.follow(host, readBlocks(t, "upgrade.md")...)
+	m.follow(host, readSections(t, "upgrade.md", "1. Check the configuration with the new version", "3. Check the result")...)
 	client := m.client(host)
 	m.await("the new version", func() error {
 		got, err := client.Version(t.Context())
@@ -139,7 +148,7 @@ func TestUpgradeOneHost(t *testing.T) {
 func TestPlanMaintenance(t *testing.T) {
 	m := newHost(t, testcluster.Binary(t))
 	m.follow(host, readSection(t, "quickstart.md", "1. Write the job")[0], block{text: "yacron2 reload"})
-	blocks := readBlocks(t, "pause.md")
+	blocks := readSections(t, "pause.md", "Pause a job now", "Announce next Saturday's maintenance")
 	replaceText(blocks, "2027-03-06T", time.Now().AddDate(0, 1, 0).Format(time.DateOnly)+"T")
 	m.follow(host, blocks...)
 }
@@ -147,7 +156,7 @@ func TestPlanMaintenance(t *testing.T) {
 func TestDeadline(t *testing.T) {
 	testutil.Long(t, "it waits for a deadline")
 	m := newHost(t, testcluster.Binary(t))
-	blocks := readBlocks(t, "deadline.md")
+	blocks := readSection(t, "health.md", "Be told if a job has not finished by 07:00")
 	replaceText(blocks, `"0 2 * * *"`, "\"*/5 * * * * * *\"\n    concurrencyPolicy: Forbid")
 	replaceText(blocks, "Seconds: 5h", "Seconds: 2s")
 	m.follow(host, blocks...)
@@ -157,7 +166,7 @@ func TestWeeklySummary(t *testing.T) {
 	m := newHost(t, testcluster.Binary(t))
 	m.follow(host, readSection(t, "quickstart.md", "1. Write the job")[0], block{text: "yacron2 reload; yacron2 run -wait disk-usage"})
 	server := new(smtptest.Server)
-	blocks := readBlocks(t, "weekly-summary.md")
+	blocks := readSection(t, "recipes.md", "Send a weekly summary")
 	replaceText(blocks, "smtpPort: 25", "smtpPort: "+strconv.Itoa(server.Start(t)))
 	replaceText(blocks, "mail.example.org", "127.0.0.1")
 	m.follow(host, blocks...)

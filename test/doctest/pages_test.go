@@ -30,7 +30,7 @@ func TestPipelineOnThreeNodes(t *testing.T) {
 	m := newMachines(t, testcluster.Binary(t))
 	m.follow(workstation, readClusterWithJobs(t)...)
 	inbox := t.TempDir()
-	file := readSection(t, "pipeline.md", "Wait for a file")[:1]
+	file := readSection(t, "chains.md", "Wait for a file")[:1]
 	replaceText(file, "# /etc/yacron2.d/", "# jobs/")
 	replaceText(file, "/var/tmp", inbox)
 	replaceText(file, "    after: await-orders\n", "    after: await-orders\n    nodes: [yacron-c]\n")
@@ -71,11 +71,11 @@ func TestCertificates(t *testing.T) {
 func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "it builds the previous release")
 	t.Parallel()
-	setUp := slices.Concat(readClusterWithJobs(t), readSection(t, "many-hosts.md", "2. Add the web servers")[:2])
+	setUp := slices.Concat(readClusterWithJobs(t), readSection(t, "fleets.md", "2. Add the web servers")[:2])
 	replaceText(setUp, version.Version, testcluster.PreviousVersion)
 	c := buildCluster(t, testcluster.PreviousBinary(t), setUp, "web1", "web2")
 	c.unpackArchive(workstation)
-	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")...)
+	c.follow(workstation, readSection(t, "upgrade.md", "Upgrade one node at a time")...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {

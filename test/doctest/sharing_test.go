@@ -16,7 +16,7 @@ func TestJobsAndAlertsOfTeams(t *testing.T) {
 	m := newHost(t, testcluster.Binary(t))
 	accept := func(w http.ResponseWriter, _ int) { _, _ = io.WriteString(w, "ok") }
 	billing, others := webhooktest.New(t, accept), webhooktest.New(t, accept)
-	blocks := readBlocks(t, "routes.md")
+	blocks := readSections(t, "alerts.md", "Label the jobs", "Work with one team's jobs")
 	replaceText(blocks, "https://hooks.slack.com/services/BILLING", billing.URL)
 	replaceText(blocks, "https://hooks.slack.com", others.URL)
 	m.follow(host, blocks...)
@@ -51,5 +51,5 @@ func TestStagingAndProduction(t *testing.T) {
 		m.agentOptions = []string{"-node-name", site}
 		m.start(site)
 	}
-	m.follow(workstation, readBlocks(t, "staging.md")...)
+	m.follow(workstation, readSections(t, "apply.md", "Write the settings of each environment", "Deploy to staging, then to production")...)
 }

@@ -21,7 +21,7 @@ var guideRow = regexp.MustCompile("(?m)^\\| [^|]+ \\| `([^`]+)` \\| `([^`]+)`")
 // commonEntries returns the setting that the guide recommends for each command.
 func commonEntries(t *testing.T) map[string]string {
 	t.Helper()
-	page, err := os.ReadFile("../../website/crontabs.md")
+	page, err := os.ReadFile("../../website/from-cron.md")
 	testutil.Must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n### Entries that fail although they work\n")
 	section, _, _ = strings.Cut(section, "\n#")

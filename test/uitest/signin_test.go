@@ -56,7 +56,7 @@ http {
 
 // startNginx runs nginx with the configuration of the manual, and returns its URL. more is added to the server block.
 func startNginx(t *testing.T, agent, service, more string) string {
-	page, err := os.ReadFile("../../website/sign-in.md")
+	page, err := os.ReadFile("../../website/access.md")
 	testutil.Must(t, err)
 	_, locations, _ := strings.Cut(string(page), "```nginx")
 	locations, _, _ = strings.Cut(locations, "```")

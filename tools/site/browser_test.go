@@ -22,14 +22,14 @@ func TestSearchAndNavigationOnPhone(t *testing.T) {
 	p.Visit(server.URL + "/search.html?q=<img+src=x>")
 	p.SeeText("#count", "No results", "<img src=x>")
 	p.Type("[name=q]", "Fencing token")
-	p.See(`#results li:first-child a[href="lost-runs.html#the-fencing-token"]`)
+	p.See(`#results li:first-child a[href="dead-host.html#the-fencing-token"]`)
 	for query, first := range map[string]string{
 		"timeout":           "retries.html#stop-a-job-that-hangs",
 		"email":             "receivers.html#mail",
-		"disable a job":     "change-a-job.html#disable-a-job",
+		"disable a job":     "jobs.html#disable-a-job",
 		"every 5 minutes":   "schedules.html#schedules",
-		"high availability": "cluster-overview.html#",
-		"lost_after":        "lost-runs.html#",
+		"high availability": "cluster.html#",
+		"lost_after":        "dead-host.html#",
 	} {
 		p.Visit(server.URL + "/search.html?q=" + url.QueryEscape(query))
 		p.See(`#results li:first-child a[href^="` + first + `"]`)

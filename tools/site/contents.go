@@ -13,26 +13,14 @@ const projectChapter = "Project"
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"One host", []string{
-			"index", "install", "quickstart", "from-cron", "retries", "notifications", "open-dashboard", "investigate", "upgrade",
+		{"One host", []string{"index", "install", "quickstart", "from-cron", "retries", "alerts", "dashboard", "history", "upgrade"}},
+		{"A cluster", []string{"cluster", "apply", "fleets", "placement", "dead-host", "members", "backup", "certificates", "backends"}},
+		{"Jobs", []string{
+			"jobs", "schedules", "scripts", "secrets", "run-by-hand", "limits", "chains", "rounds", "recipes", "from-others",
 		}},
-		{"A cluster", []string{
-			"cluster-overview", "cluster", "apply", "many-hosts", "share-work", "dead-host", "cluster-maintenance", "backup",
-		}},
-		{"On call", []string{"troubleshooting"}},
-		{"How to", []string{
-			"run-by-hand", "run-once", "holidays", "change-a-job", "scripts", "secrets", "ci", "staging", "chains", "pipeline", "limits",
-			"deadline", "routes", "hooks", "weekly-summary", "search-output", "repair", "pause", "access", "sign-in", "containers", "packages",
-			"chosen-hosts", "members", "fleets", "restore", "certificates", "backends", "recipes", "from-others",
-		}},
-		{"Reference", []string{
-			"reference", "configuration", "jobs", "schedules", "crontabs", "placement", "alerts", "receivers", "history",
-			"commands", "command-reference", "dashboard", "http-api", "metrics", "other-systems", "glossary",
-		}},
-		{"In depth", []string{
-			"guarantees", "health", "rounds", "service", "apply-details", "membership", "lost-runs", "lease-stores",
-			"security", "architecture", "performance",
-		}},
+		{"Operate", []string{"troubleshooting", "health", "repair", "pause", "receivers", "access"}},
+		{"Reference", []string{"configuration", "reference", "commands", "command-reference", "http-api", "metrics", "glossary"}},
+		{"Design", []string{"guarantees", "security", "architecture", "performance"}},
 		{projectChapter, []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
 	}
 }
