@@ -19,7 +19,7 @@ const reportPath = "jobs.onFailure.report"
 
 var parts = []part{
 	{title: "Top level", path: "", skip: map[string]string{"defaults": "", "onProblem.report": "See [reports](#reports)", "onProblem.routes.report": "See [reports](#reports)"}, omit: []string{"jobs", "web", "cluster", "logging", "crontabs"},
-		intro: "Besides these keys, a file can have [`jobs`](#jobs) and the sections below. Each section can appear in only one file."},
+		intro: "Besides these keys, a file can have [`jobs`](#jobs) and the sections below. Any file can have `include`, `defaults`, `jobs`, `dags`, `limits` and `project`. Several files can set `dataDir` to the same path, and any other key can appear in only one file."},
 	{title: "Jobs", path: "jobs", skip: map[string]string{
 		"onFailure.report": "See [reports](#reports)",
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
@@ -33,7 +33,7 @@ var parts = []part{
 	{title: "cluster.consul", path: "cluster.consul", prefix: "cluster.consul.", plain: []string{"tls"}},
 	{title: "crontabs", path: "crontabs", prefix: "crontabs.",
 		skip: map[string]string{"overrides": "Each override lists names under `jobs`, in which `*` matches any text, and sets any of the " +
-			"[job keys](#jobs) `description`, `concurrencyPolicy`, `executionTimeout`, `failsWhen` and `sla`"},
+			"[job keys](#jobs) `description`, `labels`, `uses`, `concurrencyPolicy`, `executionTimeout`, `failsWhen` and `sla`"},
 		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md)."},
 	{title: "logging", path: "logging", prefix: "logging.",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},

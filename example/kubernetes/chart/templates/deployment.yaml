@@ -34,7 +34,7 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      {{- /* An upgrade from 0.4 with --reuse-values lacks podSecurityContext. */}}
+      {{- /* An upgrade with --reuse-values can lack podSecurityContext. */}}
       {{- $context := .Values.podSecurityContext | default (fromYaml "{runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}") }}
       {{- if .Values.omitUserIDs }}
       {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
