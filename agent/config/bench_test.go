@@ -28,7 +28,8 @@ func manyJobs(tb testing.TB, n int) string {
 }
 
 // BenchmarkLoad10000 loads 10,000 jobs from one YAML file. live-MB is the heap size of the result, and
-// peak-MB the memory obtained from the system.
+// peak-MB the memory obtained from the system. The hash of each job covers the names of all its variables, so that part
+// of the time grows with jobs times variables.
 func BenchmarkLoad10000(b *testing.B) {
 	path := manyJobs(b, 10_000)
 	b.ReportAllocs()

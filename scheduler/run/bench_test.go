@@ -32,7 +32,8 @@ func BenchmarkStart1000(b *testing.B) {
 	b.Run("without-session", func(b *testing.B) { benchmarkBareLoop(b, &syscall.SysProcAttr{}) })
 }
 
-// BenchmarkStartBesideRunning is "runs" of BenchmarkStart1000 while other jobs are running.
+// BenchmarkStartBesideRunning is "runs" of BenchmarkStart1000 while other jobs are running. The descriptor table has a
+// pidfd and up to two pipes for each running job, and a new process copies that table, so starts slow down.
 func BenchmarkStartBesideRunning(b *testing.B) {
 	for _, n := range []int{0, 1000, 4000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {

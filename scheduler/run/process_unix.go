@@ -54,7 +54,8 @@ func ownPeak() int64 {
 	return peakOf(&usage)
 }
 
-// attributes returns how the child is started: in a session of its own.
+// attributes returns how the child is started: in a session of its own. A session makes the start slower, but it keeps
+// terminal signals away from the job, and adoption and the reaping of orphans depend on it.
 func (s *Spec) attributes() *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true}
 	if s.Cred != nil {

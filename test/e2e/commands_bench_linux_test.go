@@ -20,6 +20,9 @@ const usualJobs = 2000
 
 // BenchmarkCommands reports how long a person waits for a single agent, at the usual size and at ten times that size.
 // Each job has three labels and 50 runs. There is a route for every 200 jobs, and one job in 20 gets renamed.
+//
+// The commands decode with encoding/json, because package api uses only the standard library. For a plan, the agent parses
+// its own files again, because it does not keep their settings in memory.
 func BenchmarkCommands(b *testing.B) {
 	for _, jobs := range []int{usualJobs, 10 * usualJobs} {
 		b.Run(fmt.Sprint("jobs=", jobs), func(b *testing.B) {

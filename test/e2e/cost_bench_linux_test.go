@@ -42,6 +42,7 @@ func (v *version) addCPU(unit string, requests int, request func(*testcluster.No
 }
 
 // BenchmarkDiskWrites reports what the median of eight nodes writes in a day, with about 25 runs a minute in all.
+// Each Leader run takes two syncs of two pages of states.db on each voter.
 func BenchmarkDiskWrites(b *testing.B) {
 	b.Run("EveryNode", func(b *testing.B) { measureDiskWrites(b, "EveryNode", 3) })
 	b.Run("Leader", func(b *testing.B) { measureDiskWrites(b, "Leader", 25) })
@@ -80,6 +81,7 @@ func measureDiskWrites(b *testing.B, policy string, jobCount int) {
 }
 
 // BenchmarkClusterJobs reports the CPU time of GET /jobs?scope=cluster on three nodes, with 1,000 jobs that have run.
+// Each answer judges and encodes every job.
 func BenchmarkClusterJobs(b *testing.B) {
 	const runsPerJob = 20
 	jobs := manyJobs(1000, testcluster.Job{Schedule: fmt.Sprintf("0 %d * * *", inHalfADay()), Command: "true"})

@@ -11,7 +11,8 @@ import (
 // At first an agent writes the state of each job, and then returns the memory that its start took.
 const settling = 15 * time.Second
 
-// Memory of an idle single agent with a data directory.
+// Memory of an idle single agent with a data directory. Go initialises every linked package, although the agent creates
+// no client for an unused backend. GODEBUG=inittrace=1 shows what that allocates.
 func BenchmarkIdle(b *testing.B) {
 	for b.Loop() {
 		agents := make(map[int]*testcluster.Node)

@@ -3,6 +3,12 @@
 // Command peers runs the same shell jobs, all due at one instant, through the agent and other schedulers. It
 // prints their costs relative to a bare fork/exec loop. They take turns, and each figure is compared
 // with that of the loop in the same round, under similar conditions.
+//
+// A round lasts 12 seconds, in which each scheduler and the loop start 1,000 jobs once. A scheduler's CPU time covers its
+// jobs and the whole round, so deferred work counts. The agent has a data directory and captures output. Like the loop, it
+// starts processes from several threads with ForkExec. Unlike the loop, it also grants and records each run, opens its
+// program beforehand, creates a pipe and a pidfd, and writes two log lines. Each job also gets a session, and with
+// kernel.sched_autogroup_enabled a scheduling group. The last row shows what a loop pays for that alone.
 package main
 
 import (
