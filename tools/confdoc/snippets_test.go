@@ -140,7 +140,7 @@ func write(t *testing.T, s snippet) string {
 	t.Helper()
 	for _, path := range s.needs {
 		testutil.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-		testutil.Must(t, os.WriteFile(path, []byte("#"), 0o600))
+		testutil.Must(t, os.WriteFile(path, []byte("#!/bin/sh\n"), 0o600))
 	}
 	if err := os.WriteFile(s.name(), []byte(machineFiles.Replace(s.text)), 0o600); err != nil {
 		t.Fatal(err)
