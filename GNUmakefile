@@ -96,19 +96,13 @@ DEMOFLAGS   ?=
 
 .DEFAULT_GOAL := help
 
-EVERYDAY_TARGETS := build|dev|demo|test|test-short|site|check|clean
+##@ Build and try
 
-# $(call list_targets,OPTION) prints the everyday targets, or all others if OPTION is -v.
-list_targets = sed -n 's/^\([a-z-]*\):.*\#\# /\1 /p' $(firstword $(MAKEFILE_LIST)) | grep -E $(1) '^($(EVERYDAY_TARGETS)) ' | \
-	while read -r target text; do printf '  %-14s %s\n' "$$target" "$$text"; done
-
+# A line that begins with ##@ is a heading of the list.
 .PHONY: help
 help: ## List the targets and what they do
 	@echo 'usage: make TARGET [NAME=value]'
-	@printf '\nEveryday targets:\n'
-	@$(call list_targets)
-	@printf '\nOther targets:\n'
-	@$(call list_targets,-v)
+	@awk -F ':.*## ' '/^##@ / { printf "\n%s:\n", substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 .PHONY: build
 build: ## Build the static binary bin/yacron2
@@ -123,6 +117,15 @@ demo: build ## Run a cluster of three voters and a worker on loopback until Ctrl
 	@$(GO) build -o bin/demo ./tools/demo
 	@exec bin/demo -binary $(BIN) -dir demo $(DEMOFLAGS)
 
+.PHONY: site
+site: ## Build the documentation as a static website into site/
+	$(GO) run ./tools/site -out site
+	@echo 'open site/index.html'
+
+.PHONY: clean
+clean: ## Remove what was built and the demo's files
+	rm -rf .cache/release bin demo dist tools/ui/node_modules
+
 # make vet runs all checks of go vet, so go test need not repeat some of them.
 # Compilers and linkers yield to the tests that already run.
 # Property tests draw the same cases in every run, so that a failure comes from the change.
@@ -134,6 +137,8 @@ RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED_TESTS)'
 
 # Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
 SHORTTEST = YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOGC=400 $(GOTEST) -short -p $(PARALLEL)
+
+##@ Tests
 
 .PHONY: test
 test: build ## Run the short tests of every package, except the costly ones; needs nothing but Go and make
@@ -243,6 +248,8 @@ race-long: ## Run the long tests under the race detector, real agents included
 
 GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0
 
+##@ Benchmarks
+
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
 	@YACRON2_FLEET=$(FLEET) YACRON2_SCALE=$(SCALE) $(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | \
@@ -267,6 +274,8 @@ bin/yacron2-$(PREVIOUS_RELEASE):
 .PHONY: peers
 peers: build bin/yacron2-$(PREVIOUS_RELEASE) bin/supercronic ## Compare starts and memory with PREVIOUS_RELEASE, supercronic, Debian's cron and a bare loop
 	@$(GO) run ./tools/peers -release bin/yacron2-$(PREVIOUS_RELEASE) -minutes $(MINUTES)
+
+##@ Simulations and faults
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz target for FUZZTIME
@@ -309,10 +318,7 @@ netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/lib/netcluster ./test/nettest ./test/deploy
 	YACRON2_NETNS=1 $(GO) test -count=1 $(RUN) '^TestUnattendedWorkers$$' ./test/doctest
 
-.PHONY: site
-site: ## Build the documentation as a static website into site/
-	$(GO) run ./tools/site -out site
-	@echo 'open site/index.html'
+##@ Packages, images and releases
 
 .PHONY: systemd
 systemd: ## Test the packages under a real systemd; needs Linux, root, debootstrap and goreleaser
@@ -367,6 +373,8 @@ test-image: build notices ## Build the image of a release with this machine's ag
 	YACRON2_IMAGE=yacron2:test YACRON2_E2E_BINARY=$(abspath $(BIN)) sh scripts/containers sh -ec \
 		'podman load -qi $(BIN).oci.tar; "$$@"' sh \
 		$(GO) test -count=1 $(RUN) '^TestImageIsReadyForUse$$|^TestImageIsReplacedDuringARun$$|^TestImageInRecipe$$' ./test/deploy
+
+##@ Static checks
 
 .PHONY: lines
 lines: ## Count the lines of Go that the binary links, without blanks and comments, by package
@@ -426,6 +434,12 @@ $(LINTER): tools/lint/go.mod tools/lint/go.sum
 lint: $(LINTER) ## Run the linter with .golangci.yml
 	$(LINTER) run $(PKGS)
 
+.PHONY: check
+check: vet apidiff cross lint ui ## Import directions, vet, the stable API, other systems, lint and the dashboard's modules
+	$(GO) test -count=1 imports_test.go
+
+##@ The dashboard
+
 .PHONY: uitools
 uitools: ## Install the dashboard's checkers into tools/ui; needs Node.js and npm
 	@command -v npm >/dev/null && exec $(MAKE) -s $(UITOOLS) || test "$$CI" != true && \
@@ -466,11 +480,3 @@ screenshots: ## Take pictures of the dashboard into .cache, and update those of 
 	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 \
 		$(RUN) '^TestScreenshots$$|^TestDayOfACluster$$|^TestChain$$|^TestStartForm$$|^TestHistory$$|^TestRunsPage$$|^TestPlanOfAJobIsDismissedAsShown$$' ./test/uitest
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
-
-.PHONY: check
-check: vet apidiff cross lint ui ## Import directions, vet, the stable API, other systems, lint and the dashboard's modules
-	$(GO) test -count=1 imports_test.go
-
-.PHONY: clean
-clean: ## Remove what was built and the demo's files
-	rm -rf .cache/release bin demo dist tools/ui/node_modules
