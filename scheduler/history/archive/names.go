@@ -2,6 +2,7 @@ package archive
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -44,6 +45,10 @@ func (q *Query) formerNames() map[string]bool {
 		}
 	}
 	for _, job := range candidates {
+		// A deleted job whose name a renamed job has taken is shown with a suffix.
+		if name, _, _ := strings.Cut(job, "~"); names.Naming(name).Taken != 0 && q.SelectsJob(names.Name(names.Naming(name).Predecessor)) {
+			former[name] = true
+		}
 		if q.SelectsJob(job) {
 			for _, name := range names.Former(job) {
 				former[name] = true

@@ -74,3 +74,13 @@ func TestCoverageDecodesOnlyChangedMarks(t *testing.T) {
 	}
 	assert.Less(t, allocatedBy(func() { must(a.Coverage()) }), uint64(20*jobs), "bytes allocated for unchanged marks")
 }
+
+func TestQueryOfADeletedJobWhoseNameWasTaken(t *testing.T) {
+	a := open(t, Config{})
+	fill(t, a, ran("a", 0, history.Success), ran("b", 1, history.Failure))
+	renamed := []core.NamedJob{{Name: "b", RenamedFrom: "a", HasRecords: true}}
+	a.cfg.Recent.SetNames(core.Names{}.Resolve(renamed, nil, func(string) bool { return false }, core.TimeOf(today.AddDate(1, 0, 0))), "")
+	for pattern, want := range map[string]string{"b": "a", "b~old": "b", "*~old": "b"} {
+		assert.Equal(t, []string{want}, lists.Map(all(t, a, Query{Job: pattern}), history.Record.Job), "records for %q", pattern)
+	}
+}
