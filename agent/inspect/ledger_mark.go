@@ -187,6 +187,9 @@ func (s *snapshot) nextMark(src chainSource, old mark) mark {
 			settled = timing.Earlier(settled, span.First)
 		}
 	}
+	if l := s.ledgerOf(src); l != nil && l.isPartial && s.cfg.Durable { // The archive cannot be read at present.
+		return old
+	}
 	var problem time.Time
 	for _, job := range src.members {
 		for _, e := range s.ledgerOf(src).entriesOf(job.Job.Name) {
