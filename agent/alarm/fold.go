@@ -64,10 +64,15 @@ type folds map[recordID]*series
 
 // loadFolds reads the folded alerts from the records. mu is held.
 func (w *problemWatcher) loadFolds() folds {
+	return w.loadSeries(func(recordID) bool { return true })
+}
+
+// loadSeries is like loadFolds, but reads only the series with a matching ID. mu is held.
+func (w *problemWatcher) loadSeries(matches func(recordID) bool) folds {
 	all := make(folds)
 	isFolded := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		return ok && (isMember(r) || id.isFold())
+		return ok && (isMember(r) || id.isFold()) && matches(alertIDOf(r).series())
 	}
 	for _, r := range w.cfg.History.Alarms.Select(isFolded) {
 		f := w.foldOf(all, alertIDOf(&r))
@@ -98,9 +103,12 @@ func (all folds) series(id recordID) *series {
 }
 
 // seriesOf returns the series that an alert belongs to.
-func (all folds) seriesOf(alert recordID) *series {
-	end := max(0, strings.LastIndex(alert.key, health.Key("", "")))
-	return all.series(recordID{alert.key[:end], alert.route})
+func (all folds) seriesOf(alert recordID) *series { return all.series(alert.series()) }
+
+// series returns the ID of an alert's series.
+func (id recordID) series() recordID {
+	end := max(0, strings.LastIndex(id.key, health.Key("", "")))
+	return recordID{id.key[:end], id.route}
 }
 
 // foldOf returns an alert, and adds it to its series if necessary. mu is held.

@@ -63,7 +63,7 @@ func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(
 // problemOf returns the problem of a record, with its details if the problem is still listed. mu is held.
 func (w *problemWatcher) problemOf(r history.Alarm) health.Problem {
 	if id, _ := recordIDOf(&r); id.isFold() {
-		all := w.loadFolds()
+		all := w.loadSeries(func(series recordID) bool { return series == id.series() })
 		return w.foldedProblem(all.seriesOf(id), w.foldOf(all, id))
 	}
 	recorded := recordedProblem(r)

@@ -269,6 +269,8 @@ func (s *Alarms) Select(match func(*Alarm) bool) (all []Alarm) {
 			all = append(all, *a)
 		}
 	}
-	slices.SortFunc(all, func(a, b Alarm) int { return strings.Compare(a.key(), b.key()) })
+	slices.SortFunc(all, func(a, b Alarm) int {
+		return cmp.Or(strings.Compare(a.Job, b.Job), strings.Compare(a.Check, b.Check), strings.Compare(a.Node, b.Node))
+	})
 	return all
 }
