@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// AccountPaths are the places that an agent uses if its configuration names none. They depend only on the account, so
-// that neither a new release directory nor a new option changes them. The zero value has no such places.
+// AccountPaths are the default paths of an agent, for a configuration that does not set them. They depend only on the account,
+// so that neither a new release directory nor a new option changes them. The zero value means that there are no default paths.
 type AccountPaths struct {
 	DataDir string // see Options.DefaultDataDir
 	Socket  string // of the API, if web.listen is not set

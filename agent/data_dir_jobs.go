@@ -55,8 +55,8 @@ func (b *base) storeDirJobs(cfg *config.Config) {
 	}
 }
 
-// storeJSON writes a value that has only text and numbers to a file in the data directory. A disk that hangs does not
-// block the caller.
+// storeJSON writes a value as JSON to a file in the data directory. The value must contain only text and numbers, so that
+// encoding cannot fail. A disk that hangs does not block the caller indefinitely.
 func (b *base) storeJSON(name string, value any) error {
 	data, _ := json.Marshal(value)
 	path := filepath.Join(b.dataInUse, name)

@@ -29,8 +29,8 @@ func (o Options) hashedDataDir() string {
 	return filepath.Join(filepath.Dir(o.Account.DataDir), fmt.Sprintf("%.40s-%x", filepath.Base(paths[0]), sum[:6]))
 }
 
-// formerDataDir returns the directory of version 0.11 that takes the place of the account's directory, or "". It returns
-// the target of the link, so that each directory has only one name and one mark.
+// formerDataDir returns the directory of version 0.11 to use instead of the account's directory, or "". If the account's
+// directory is a link, it returns the link's target, so that each directory has only one name and one mark.
 func (o Options) formerDataDir() string {
 	hashed := o.hashedDataDir()
 	if _, err := readfile.Stat(hashed); err == nil {

@@ -32,7 +32,8 @@ type Remedy struct {
 	From  Instant `json:"from,omitzero"`
 	To    Instant `json:"to,omitzero"`
 	Again bool    `json:"again,omitempty"`
-	// Lost includes work that may have been done in a repair. With RemedyCancel, it gives up a run whose node does not answer.
+	// Lost makes a repair include work that may have been done. With RemedyCancel, it gives up a run whose node does not
+	// answer.
 	Lost bool `json:"lost,omitempty"`
 	// Steps lists the jobs at which a round continues.
 	Steps []string `json:"steps,omitempty"`
@@ -65,7 +66,7 @@ const (
 // IsLeft reports whether a standing means that the work is not done, or may not be, and that only a person can change that.
 func IsLeft(standing string) bool { return standing == StandingUndone || standing == StandingUnknown }
 
-// Standing says whether the work of a job is done, for one firing or for consecutive firings with the same fate.
+// Standing says whether the work of a job is done, for one firing or for consecutive firings with the same result.
 type Standing struct {
 	First    Instant `json:"first"`
 	Last     Instant `json:"last"`

@@ -65,7 +65,8 @@ func (c *jobRun) namesEachJob() bool {
 
 func (c *jobRun) namesOneJob() bool { return c.namesEachJob() && len(c.selection.Patterns) == 1 }
 
-// selectedNames returns the names of the selected jobs of all hosts. A misspelled name is an error, so that it starts nothing.
+// selectedNames returns the names of the selected jobs of all hosts. A misspelled name is an error, so that none of the jobs
+// is started.
 func (c *jobRun) selectedNames(ctx context.Context) ([]string, error) {
 	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
 	if err != nil {

@@ -130,8 +130,8 @@ func (c *candidate) assignment() (status assignmentStatus, requests []Run) {
 	return assignedHere, nil
 }
 
-// assignmentOf returns whether a firing of a job belongs to this chain. If that is unknown, it also returns the request
-// that asks for the firing.
+// assignmentOf returns whether a firing of a job belongs to this chain. If that is not known yet, it also returns a request
+// to assign the firing to this chain.
 func (p *planner) assignmentOf(job JobID, firing Time) (status assignmentStatus, requests []Run) {
 	assigned, known := p.in.AssignedFirings[Mark{job, firing}]
 	if job == p.chain.name() {

@@ -69,8 +69,8 @@ func lastTellingRun(ended []Record, j *Job) (last *Record) {
 	return last
 }
 
-// isForOlderFiring implements "the latest result of a job is that of its newest firing, or of a later run without a firing". It
-// reports whether a person has requested the run for a firing that one of the other runs has overtaken.
+// isForOlderFiring reports whether a person has requested the run for a firing that one of the other runs has overtaken,
+// either by starting for a later firing or by succeeding later without a firing. Such a run is not the job's latest result.
 func (r *Record) isForOlderFiring(others []Record) bool {
 	return r.Firing != 0 && r.RequestedAt != 0 && slices.ContainsFunc(others, func(other Record) bool {
 		if other.Firing == 0 {

@@ -156,7 +156,8 @@ func (n Names) addRename(job NamedJob, isID func(name string) bool, now Time) {
 	id, holder := n.ID(job.RenamedFrom), n.ID(job.Name)
 	n.give(job.Name, id, job.RenamedFrom, now)
 
-	// If only the new name has a schedule, the job itself has run under that name, and renamedFrom was added afterwards.
+	// Decide whether the new name has belonged to a different job. If only the new name has a schedule, it has not: this job
+	// has already run under the new name, and renamedFrom was added afterwards.
 	belongedToOtherJob := job.HasRecords
 	if isID(string(holder)) {
 		belongedToOtherJob = isID(string(id))
@@ -180,8 +181,8 @@ func (n Names) give(name string, id JobID, from string, now Time) {
 	n.byName[name] = naming
 }
 
-// keepStateInUse implements "a job that already runs under its new name stays there". That happens if renamedFrom is added
-// late, and version 0.10 has always created a state under the new name.
+// keepStateInUse lets a job keep the state that it already has under its new name. Such a state exists if renamedFrom was
+// added after the rename, or if the job was renamed under version 0.10, which always created a new state.
 func (n Names) keepStateInUse(job NamedJob, isID func(name string) bool) {
 	naming, id := n.byName[job.Name], JobID(job.Name)
 	if naming.Key == id && naming.ID != id && naming.Predecessor != id && isID(job.Name) {

@@ -96,8 +96,8 @@ func (l *Loop) releaseGrants(t *trackedChain) {
 	}
 }
 
-// releaseInheritedGrants gives up the grants of an earlier agent process that are not in the journal. reportOwnRuns decides
-// that such runs are lost, but this node cannot store that decision.
+// releaseInheritedGrants gives up the grants of an earlier agent process that are not in the journal. reportOwnRuns normally
+// records such runs as lost in the state. A release is needed only if this node has been unable to write the state for a while.
 func (l *Loop) releaseInheritedGrants(t *trackedChain) {
 	s, err := t.decode(t.value)
 	if err != nil || l.clock.Uptime-t.failingSince < releaseAfter {

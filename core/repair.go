@@ -130,7 +130,8 @@ func (p *planner) isDone(q Request, job JobID) bool {
 	if w := p.state.Rounds.At(q.Firing).Of(job); w != nil && w.Result == Succeeded {
 		newest = Record{RequestedAt: w.RequestedAt, Result: Succeeded}
 	}
-	// Only a run that a person has requested can be a trial, and the caller must have known that request.
+	// Only a run that a person has requested can be a trial. A request after KnownUpTo is newer than the
+	// caller's list of trials, so its success counts.
 	isTrial := slices.Contains(q.Trials, job) && newest.RequestedAt != 0 && newest.RequestedAt <= q.KnownUpTo
 	return newest.Result == Succeeded && !isTrial || slices.Contains(q.Done, job)
 }

@@ -57,8 +57,8 @@ type Request struct {
 	IsRepair  bool `json:",omitempty"`
 	KnownUpTo Time `json:",omitempty"`
 	// Done lists the later steps that a repair must leave alone, because the caller has found their successes. The core
-	// also leaves alone the steps whose successes it knows. Trials lists the jobs whose newest success had other values, and
-	// so does not count.
+	// also leaves alone the steps whose successes it knows. Trials lists the jobs whose newest success does not count,
+	// because the run had different values than the firing.
 	Done   []JobID `json:",omitempty"`
 	Trials []JobID `json:",omitempty"`
 	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that

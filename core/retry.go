@@ -35,7 +35,8 @@ func (r Retry) delay(job JobID, firing Time, attempt int) Time {
 	return Time(min(d, float64(r.MaximumDelay)) * (1 - r.Jitter*float64(h.Sum32())/(1<<32)))
 }
 
-// maxRepairRetries limits the retries of a repaired job without steps, because a person is waiting for the result.
+// maxRepairRetries limits the retries of a firing that a person has requested, as in a repair, because that person is waiting
+// for the result. It does not apply to polls, or to a round with several jobs.
 const maxRepairRetries = 10
 
 // isRetried reports whether w is retried if it ends with the given result. A lost run may in fact have

@@ -26,7 +26,7 @@ func (active *activeRun) acquireFiles(copies *jobfiles.Copies) {
 	}
 }
 
-// releaseFiles lets the copy of a run that has ended be removed.
+// releaseFiles tells the copies that a run has ended, so that its copy of the files can be removed.
 func (active *activeRun) releaseFiles() {
 	if active.releaseCopy != nil {
 		active.releaseCopy()

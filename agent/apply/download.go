@@ -15,7 +15,8 @@ type offer struct {
 	changes []byte
 }
 
-// offerChanges replaces the offer. The changes are computed in advance, so that no request of a worker can cause that work.
+// offerChanges computes the changes of a version, and offers them instead of those of the previous version. They are computed
+// in advance, so that a worker's request cannot trigger that expensive work.
 func (n *Node) offerChanges(s *bundle.Signed, files map[string][]byte) {
 	if base := n.baseOf(s); base != nil {
 		if changes, ok := s.Changes(base, files); ok {
@@ -24,7 +25,7 @@ func (n *Node) offerChanges(s *bundle.Signed, files map[string][]byte) {
 	}
 }
 
-// baseOf returns the files of the version before s if that is the current version, and otherwise nil.
+// baseOf returns the files of the current version if s directly follows that version, and otherwise nil.
 func (n *Node) baseOf(s *bundle.Signed) map[string][]byte {
 	current, files, _ := n.versions.newest()
 	if files == nil || current.Hash != s.Previous {

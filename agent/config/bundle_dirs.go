@@ -71,7 +71,7 @@ func (b *Bundle) add(name string) ([]byte, error) {
 	return text, err
 }
 
-// readDir returns the sorted names in a directory on the disk. Any other file has no entries.
+// readDir returns the sorted names in a directory on the disk. A path that is not a directory has no entries.
 func (b *Bundle) readDir(name string) (names []string, err error) {
 	for _, dir := range b.dirsWith(name) {
 		info, err := dir.Stat(name) // opening a pipe would block

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// This file finds the jobs of a new version whose programs would not be there.
+// This file finds the jobs of a new version whose programs would be missing on the nodes.
 
 // refuseUnshippedProgram refuses a command that starts a file of the directory that is being packed. The nodes would look
 // for that file in the agent's working directory.
@@ -64,7 +64,7 @@ func startedPrograms(c jobspec.Command) (programs []string) {
 	return programs
 }
 
-// warnOfLacks warns of the applied jobs that this node may have to run, and could not start now. That is no error, because
+// warnOfLacks warns of the applied jobs that this node may have to run, and could not start now. This is not an error, because
 // an earlier step or the next provisioning run may install what is missing.
 func (l *loader) warnOfLacks(jobs []rawJob) {
 	var own []*jobspec.Job

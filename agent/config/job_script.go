@@ -54,7 +54,7 @@ func (b *jobBuilder) scriptPath() *node {
 
 // readSet reads the job's files. script and list may be nil.
 func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
-	// The jobs that forEach makes from one definition have the same nodes, so they share one Set.
+	// The jobs that forEach makes from one definition have the same YAML nodes, so they share one Set.
 	return b.sets.get(shippedSet{b.own.src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
 		files, err := b.shipper.listed(b.own.src, list)
 		if err != nil {
@@ -134,8 +134,8 @@ func interpreterOf(text []byte) []string {
 	return []string{words}
 }
 
-// warnOfIgnoredInterpreter warns of a command whose #! line does not name the job's shell. The line is only a comment there, so
-// that a test of bash such as [[ would fail in /bin/sh, and the command would take the wrong branch.
+// warnOfIgnoredInterpreter warns of a command whose #! line does not name the job's shell. In a command, the line is only a
+// comment. Syntax of bash such as [[ would then fail in /bin/sh, and the command would take the wrong branch.
 func (b *jobBuilder) warnOfIgnoredInterpreter() {
 	interpreter := interpreterOf([]byte(b.job.Command.Line))
 	if interpreter == nil {

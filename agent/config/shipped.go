@@ -19,7 +19,7 @@ var (
 // shipper reads the files that jobs name in script and files. Each file is read once, however many jobs name it.
 type shipper struct {
 	*fileReader
-	before map[string]largeFile // the field large of the configuration in effect
+	before map[string]largeFile // the large files of the configuration that is in effect
 	large  map[string]largeFile // by absolute path
 
 	read  memo[shippedName, *jobfiles.File]

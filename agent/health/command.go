@@ -17,7 +17,7 @@ const (
 	reload       = "yacron2 reload"
 )
 
-// reloading is the remedy whose command is reload.
+// reloading is the remedy that advises yacron2 reload.
 var reloading = api.Remedy{Action: api.RemedyReload}
 
 // advise sets the command of a condition.
@@ -72,7 +72,7 @@ func lineOf(r *api.Remedy) string {
 	return commandLine(command, r.Job, options...)
 }
 
-// commandLine returns a command with one argument, which may look like an option.
+// commandLine returns a command line with one argument. An argument that looks like an option is placed after "--".
 func commandLine(command, argument string, options ...string) string {
 	words := slices.Concat([]string{argument}, options)
 	if strings.HasPrefix(argument, "-") {
@@ -118,8 +118,9 @@ func (s subject) start(node string) api.Remedy {
 	return s.runOn(node)
 }
 
-// runOn returns the remedy that runs only this job, on a node that it allows. If each host has its own firings, that is the
-// node that has a condition, because a run on a different host would not end that condition. node may be "".
+// runOn returns the remedy that runs only this job, on a node where the job is allowed to run. If each host has its own
+// firings, the remedy names the given node, because a run on a different host would not end that node's condition. node may be
+// "".
 func (s subject) runOn(node string, set ...string) api.Remedy {
 	return api.Remedy{Action: api.RemedyRun, Job: s.Name, Node: cmp.Or(s.hostOf(node), s.startHost()), Set: set}
 }

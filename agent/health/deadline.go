@@ -113,7 +113,7 @@ func (e *evaluator) watchedSince() time.Time {
 		}
 		since = e.latest(since, known)
 	}
-	if e.IsConfiguredEntry && len(e.Firings.Ended)+len(e.Firings.Running) == 0 { // The state may be that of the line's former entry.
+	if e.IsConfiguredEntry && len(e.Firings.Ended)+len(e.Firings.Running) == 0 { // The state may belong to the entry that had this line before.
 		return e.latest(since, loaded)
 	}
 	if firing := e.firingOfEarlierSchedule(); !firing.IsZero() {

@@ -124,8 +124,8 @@ func (s subject) past() []condition {
 	for i := range found {
 		found[i].hidden = true
 	}
-	slices.SortStableFunc(found, func(a, b condition) int { return b.recordedAt.Compare(a.recordedAt) }) // The first of a key counts.
-	// A problem that is open has the same key, and says more.
+	slices.SortStableFunc(found, func(a, b condition) int { return b.recordedAt.Compare(a.recordedAt) }) // Of several conditions with one key, the first is used.
+	// Drop a past result if an open problem has the same key, because the open problem is more informative.
 	return slices.DeleteFunc(found, func(f condition) bool {
 		isOnHost := func(node string) bool { return s.scope(node) == s.scope(f.Node) }
 		if f.Kind == api.ConditionMissed {

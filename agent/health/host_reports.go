@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// A host that decides its own firings reports what its own ledger says. On other nodes, the records of many hosts can push
-// that host's records out of the recent history.
+// A host that decides its own firings reports the problems in its own ledger. The other nodes need these reports, because the
+// records of many hosts can push that host's records out of their recent history.
 
 // addReports adds the problems that hosts have reported, unless this node has the records or knows of a later success.
 func (e *evaluator) addReports() {

@@ -22,8 +22,8 @@ type Miss struct {
 	Rerun   bool // A later run is in progress, or has failed.
 }
 
-// addMiss adds the newest missed firing among the open entries of a host, which are in order. failure is the entry of the
-// host's newest failure, or nil.
+// addMiss adds the newest missed firing among the open entries of a host, which must be sorted, oldest first. failure is the
+// entry of the host's newest failure, or nil.
 func (e *evaluator) addMiss(open []*ledger.Entry, failure *ledger.Entry) {
 	missed := slices.DeleteFunc(slices.Clone(open), func(entry *ledger.Entry) bool { return entry.Failure != nil })
 	if len(missed) == 0 {
@@ -41,7 +41,7 @@ func (e *evaluator) addMiss(open []*ledger.Entry, failure *ledger.Entry) {
 	e.results.Misses = append(e.results.Misses, miss)
 }
 
-// missOf describes the firings of an entry, which may be only a part of its record.
+// missOf describes the missed firings of an entry. The entry may cover only some of the firings in its record.
 func (e *evaluator) missOf(entry *ledger.Entry) Miss {
 	m := *entry.Miss
 	if entry.HasFiring {
@@ -133,12 +133,12 @@ func (s subject) backlog(b Backlog) condition {
 		verdict = "may not have done"
 	}
 	f.Detail = "the job has succeeded again, but " + verdict + " the work of " + undoneText(&b.Open) + s.hostText(f.Node)
-	b.IsBackfill = true // Later failures are a different problem.
+	b.IsBackfill = true // This limits the advised repair to these firings, because later failures are a different problem.
 	s.adviseWork(&f, &b.Work)
 	return f
 }
 
-// leftUndone returns what the recovery of a host's problem says about the firings that stay undone, or "".
+// leftUndone returns the text with which the notification of a recovery names the firings that stay undone, or "".
 func (s subject) leftUndone(b Backlog) string {
 	if s.IsService || s.Exempt {
 		return ""

@@ -4,8 +4,8 @@ import "cmp"
 
 // This file contains what only version 0.11 needs.
 
-// upgradedFlag is always true in JSON. Version 0.11 takes a node whose report lacks the flag for version 0.10, and then
-// refuses repairs and labels.
+// upgradedFlag is always true in JSON. Version 0.11 assumes that a node whose report lacks the flag has version 0.10, and
+// then refuses repairs and labels.
 type upgradedFlag bool
 
 // MarshalJSON implements json.Marshaler.

@@ -25,7 +25,8 @@ type Problem struct {
 	// problem triggers a notification, but status does not show it.
 	Past bool `json:"-"`
 
-	// RecordedAt is set if a success has ended the problem, perhaps before it was sent. It is when the problem was recorded.
+	// RecordedAt is when the failure or the miss was recorded. It is set only if a success has ended the problem, perhaps
+	// before its notification was sent.
 	RecordedAt time.Time `json:"-"`
 	// ReportedByHook is set if a hook of the job or cron mail reports the same event.
 	ReportedByHook bool `json:"-"`

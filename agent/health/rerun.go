@@ -54,8 +54,9 @@ func (s subject) adviseWork(f *condition, w *Work) {
 }
 
 // adviseRepair sets the command that repairs all undone firings of a condition. The times are absolute, so that the command
-// still finds these firings a day later. An alert is sent when an outage begins, so the period has no end, unless the command
-// would then repeat later doubtful firings, or the problem is about an old firing.
+// still finds these firings a day later. The period usually has no end, because the alert is sent when an outage begins, and
+// more firings may fail afterwards. It does have an end if the command includes -lost, which must not apply to later firings,
+// or if the problem concerns an old firing.
 func (s subject) adviseRepair(f *condition, w *Work, newest api.Rerun) {
 	r := api.Remedy{Action: api.RemedyRepair, Job: s.Name, Node: s.hostOf(f.Node), From: api.At(w.Open.First), Lost: w.Open.IsInDoubt}
 	if r.Lost || w.IsBackfill {
@@ -68,7 +69,8 @@ func (s subject) adviseRepair(f *condition, w *Work, newest api.Rerun) {
 	f.Rerun = &newest
 }
 
-// isBeyondRepair reports whether only a confined worker can start a job of the cluster. Such a worker lacks the records for a plan.
+// isBeyondRepair reports whether a job of the cluster must be started on a confined worker that this node cannot forward to.
+// Such a worker lacks the records for a plan, so repair does not work there.
 func (s subject) isBeyondRepair() bool {
 	host := s.startHost()
 	isConfined := host == s.Self && s.Membership.Confined ||
@@ -90,8 +92,8 @@ func (s subject) adviseRepeat(f *condition, r api.Rerun) {
 	f.Rerun = &r
 }
 
-// valuesOf returns api.Remedy.Set for a start with the values of an earlier run. A value that is unknown or cannot be printed has
-// only its name, so the command is refused until the user adds the value.
+// valuesOf returns api.Remedy.Set for a start with the values of an earlier run. If a value is unknown or cannot be printed,
+// only the parameter's name is listed, so the command is refused until the user adds the value.
 func valuesOf(v *api.Values) (set []string) {
 	if v == nil {
 		return nil

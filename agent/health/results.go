@@ -20,12 +20,13 @@ type Results struct {
 	// Failures has the newest unsuccessful run that is a problem or is being retried, and Misses has the newest such miss.
 	Failures []Failure
 	Misses   []Miss
-	// Backlogs has the firings that are still a problem although the job has succeeded since, because every firing counts.
+	// Backlogs has the firings of a job with onMissed: run-all that are still a problem although the job has succeeded since.
 	Backlogs []Backlog
-	// PastFailures and PastMisses are no longer the job's result, but so recent that they may not have been sent yet.
+	// PastFailures and PastMisses are no longer the job's result, but are so recent that their notifications may not have been
+	// sent yet.
 	PastFailures []Failure
 	PastMisses   []Miss
-	// LeftUndone has the firings of the newest outage whose problem a later success has ended.
+	// LeftUndone has the firings of the newest outage that are still undone, although a later success has ended their problem.
 	LeftUndone []Backlog
 	// Dismissed lists the nodes whose latest failure or missed firing was dismissed.
 	Dismissed []string
@@ -46,7 +47,7 @@ type Results struct {
 	// Polls lists the newest poll of each firing that is still being polled, oldest first.
 	Polls     []*history.Run
 	IsService bool // The job keeps a process alive, so its firings do not matter.
-	// IsNewEntry is set for an entry of a crontab that has not run, and has taken the name of an entry that has.
+	// IsNewEntry is set for a crontab entry that has never run, and whose name earlier belonged to an entry that has run.
 	IsNewEntry bool
 	Misdated   bool // The newest run is dated in the future, and was ignored.
 
@@ -54,21 +55,22 @@ type Results struct {
 	SwitchedOff bool         // The job is disabled by its configuration, and not because a machine cannot run it.
 }
 
-// Work is some undone work of one host, with the remedy of its newest firing.
+// Work describes some undone firings of one host, with the remedy of the newest of them.
 type Work struct {
 	Open   ledger.Tally
 	Firing time.Time // It is zero if none of the work has a firing.
 	Remedy ledger.Remedy
 	HasRun bool // The newest firing has a run.
-	// IsBackfill is set if a user had asked for that firing.
+	// IsBackfill is set if a user has requested the run of the newest firing.
 	IsBackfill bool
-	// IsNotNeeded is set if a later success has made that firing unnecessary.
+	// IsNotNeeded is set if a later success has made the newest firing unnecessary.
 	IsNotNeeded bool
-	// Why is set if the newest firing is unknown for a reason that its record does not show.
+	// Why explains the standing Unknown of the newest firing. It is "" if the firing's own record already shows the reason.
 	Why string
 }
 
-// add includes an entry. isNewest says that the entry is to supply the remedy.
+// add includes an entry in the tally. If isNewest is set, or w has no firing yet, the entry also supplies Firing and the
+// fields that describe it.
 func (w *Work) add(e *ledger.Entry, isNewest bool) {
 	w.Open.Add(e)
 	if !e.HasFiring || !isNewest && !w.Firing.IsZero() {
@@ -85,7 +87,7 @@ func (w *Work) add(e *ledger.Entry, isNewest bool) {
 type Failure struct {
 	api.Run
 	Work
-	IsAgain        bool // An earlier run has failed for good, with no success in between.
+	IsAgain        bool // An earlier run has failed permanently, with no success in between.
 	IsRetrying     bool // retry.interrupted is repeating the run.
 	IsStillGranted bool // See isStillGranted.
 	Overlaps       bool // The run started during an earlier run.
@@ -182,7 +184,7 @@ func (e *evaluator) nodeOf(entry *ledger.Entry) string {
 	return e.Placement.Self
 }
 
-// readLedger sorts the entries of one host into the results.
+// readLedger adds the ledger entries of one host to the lists of the results.
 func (e *evaluator) readLedger(entries []*ledger.Entry) {
 	var open, past []*ledger.Entry
 	var backlog, left Backlog
@@ -219,7 +221,8 @@ func (e *evaluator) readLedger(entries []*ledger.Entry) {
 	e.addMiss(open, e.addFailure(open))
 }
 
-// hasRecovered applies the rules of service.go to an entry.
+// hasRecovered reports whether an entry is not a problem under the rules of service.go: the job has stayed up since, or its
+// run was only ended by a shutdown.
 func (e *evaluator) hasRecovered(entry *ledger.Entry) bool {
 	if run := entry.Failure; run != nil {
 		return run.KilledAtShutdown() && !e.Chained && !e.wasKilled(run) || e.hasStayedUp(outageOf(run))
@@ -227,10 +230,11 @@ func (e *evaluator) hasRecovered(entry *ledger.Entry) bool {
 	return e.hasStayedUp(outage{node: entry.Miss.Node, at: entry.Last, missed: true})
 }
 
-// addFailure adds the newest failure among the open entries of a host, which are in order, and returns its entry or nil.
+// addFailure adds the newest failure among the open entries of a host, and returns its entry or nil. The entries must be
+// sorted, oldest first.
 func (e *evaluator) addFailure(open []*ledger.Entry) (newest *ledger.Entry) {
 	for _, entry := range open {
-		// A round that has stopped needs the repair more than a manual run does.
+		// A failed manual run must not hide a stopped round, because the round needs a repair.
 		hidesRound := newest != nil && e.Chained && newest.HasFiring && !newest.GoesOn() && !entry.HasFiring
 		if entry.Failure != nil && !hidesRound {
 			newest = entry
@@ -254,7 +258,7 @@ func (e *evaluator) addFailure(open []*ledger.Entry) (newest *ledger.Entry) {
 	return newest
 }
 
-// failureOf describes an unsuccessful run, without its work.
+// failureOf describes an unsuccessful run. The caller sets Failure.Work.
 func (e *evaluator) failureOf(run *history.Run) Failure {
 	return Failure{
 		Run: apirecord.Run(*run), IsRetrying: e.retryFollows(run), IsStillGranted: e.isStillGranted(run),
@@ -294,12 +298,14 @@ func (e *evaluator) addPast(entries []*ledger.Entry) {
 	}
 }
 
-// isLoss reports whether a run gets its own alert, because a later success does not tell what has become of its work.
+// isLoss reports whether a run was lost or has given up polling. Such a run gets its own alert, because a later success does
+// not show whether its work was done.
 func (e *evaluator) isLoss(run *history.Run) bool {
 	return run.Outcome == history.Lost || e.gaveUpPolling(run)
 }
 
-// addPastLosses keeps each loss for a notification until a while after the next run has ended.
+// addPastLosses adds each loss to PastFailures, so that it triggers a notification. A loss stays there until PastKept after
+// the end of the next run, or after its own end if there is no next run.
 func (e *evaluator) addPastLosses() {
 	for i, run := range e.Runs {
 		if !e.isLoss(run) || !e.counts(run.Node) {
@@ -321,7 +327,7 @@ func (e *evaluator) addPastLosses() {
 	}
 }
 
-// workOf returns the work of some firings that this node's ledger does not list. They are zero for a manual run.
+// workOf returns the Work for firings that this node's ledger does not list. first and last are zero for a manual run.
 func workOf(first, last time.Time, isInDoubt bool) Work {
 	open := ledger.Tally{First: cmp.Or(first, last), Last: last, Firings: 1, IsInDoubt: isInDoubt}
 	return Work{Open: open, Firing: last, Remedy: ledger.Remedy{Action: ledger.Repair}}

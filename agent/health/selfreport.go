@@ -67,7 +67,7 @@ type JobReport struct {
 	FailedSince api.Instant `json:"failed_since,omitzero"`
 	// Missed is the newest miss, unless a run has succeeded since.
 	Missed *api.Missed `json:"missed,omitempty"`
-	// Undone is as in Results.Backlogs. Only the host can tell, because only it knows from when every firing counts.
+	// Undone is as in Results.Backlogs. The host must report it, because the other nodes lack the mark of its chain.
 	Undone *api.Undone `json:"undone,omitempty"`
 }
 

@@ -20,7 +20,7 @@ import (
 // This file collects the input of package ledger from the state of a chain and from the recent history. ledger_archive.go adds
 // older records, and ledger_mark.go keeps the marks of the jobs with onMissed: run-all.
 
-// chainSource names the records of one ledger.
+// chainSource selects the records of one ledger: those of a chain, either on one host or in the whole cluster.
 type chainSource struct {
 	members []*scheduler.JobStatus // in the order of their dependencies
 	host    string                 // as in api.RepairWork
@@ -53,7 +53,7 @@ func (s *snapshot) membersOf(job *scheduler.JobStatus) []*scheduler.JobStatus {
 	return s.members[id]
 }
 
-// addMembers finds the result of membersOf for all jobs in the chain of a job.
+// addMembers caches the result of membersOf for all jobs in the chain of a job.
 func (s *snapshot) addMembers(job hostJob) {
 	if s.chains[job.host] == nil {
 		s.chains[job.host] = make(map[string]*jobspec.Chain)
@@ -75,8 +75,8 @@ func (s *snapshot) addMembers(job hostJob) {
 	}
 }
 
-// sourceOn returns the source of a job's ledger. node selects the host if each host has its own firings, and is "" for the
-// job's owner or for this node.
+// sourceOn returns the source of a job's ledger. If each host has its own firings, the source covers one host: the host that
+// owns the job, or else node, or else this node.
 func (s *snapshot) sourceOn(job *scheduler.JobStatus, node string) chainSource {
 	src := chainSource{members: s.membersOf(job)}
 	if s.perHost(job.Job) && !s.runs.alone {
@@ -151,12 +151,13 @@ func (s *snapshot) hasOnlySuccesses(src chainSource) bool {
 	})
 }
 
-// horizonOf returns the time after which the recent history has all records of a chain. It is zero if none was evicted.
+// horizonOf returns the horizon of a chain, which is the time after which the recent history contains all of its records. It
+// is zero if no record has been evicted.
 func (s *snapshot) horizonOf(src chainSource) (horizon time.Time) {
 	kept := max(1, s.assuredPerJob()-1) // The history also keeps the newest success.
 	for _, job := range src.members {
 		records, name := s.historyOf(src, job), job.Job.Name
-		if !job.Job.Local && !s.isOwn(src) { // The hosts share the room.
+		if !job.Job.Local && !s.isOwn(src) { // All hosts share the job's limit on records.
 			records = withPredecessors(s.cfg.History, job)
 		}
 		if runs := records.ClusterRunRefs(name, kept+1); len(runs) > kept {
@@ -172,10 +173,10 @@ func (s *snapshot) horizonOf(src chainSource) (horizon time.Time) {
 	return timing.Earlier(horizon, s.now)
 }
 
-// recentChain returns a chain with its recent records. It leaves out the records from before the horizon that would look
-// unsettled only because the later records are gone.
+// recentChain returns a chain with its recent records. It omits the polls and skips from before the horizon, and some of the
+// misses. The later records that have settled them may have been evicted, so they would wrongly appear to be undone.
 func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain {
-	c := s.newChain(src, s.coverage()) // The state is read first, so that a run that ends now is in one of the lists.
+	c := s.newChain(src, s.coverage()) // The state is read first, so that a run that ends now is in the state or in the records.
 	for i, status := range src.members {
 		j, records := c.Jobs[i], s.historyOf(src, status)
 		running := records.Running(j.Name)
@@ -184,7 +185,7 @@ func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain
 			j.Runs = append(j.Runs, &running[k])
 		}
 		j.Runs = append(j.Runs, slices.DeleteFunc(records.Polls(j.Name), func(poll *history.Run) bool { return poll.FinishedAt.Before(horizon) })...)
-		if src.host != "" && s.runs.hasDeparted(s.view, src.host) { // The host's successor has a different name.
+		if src.host != "" && s.runs.hasDeparted(s.view, src.host) { // A host with a different name may have taken over.
 			others := withPredecessors(s.cfg.History, status).ClusterRunRefs(j.Name, math.MaxInt)
 			j.Runs = append(j.Runs, slices.DeleteFunc(others, func(run *history.Run) bool { return run.Node == src.host || run.Outcome != history.Success })...)
 		}
@@ -205,7 +206,7 @@ func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain
 	return &c
 }
 
-// ownSkips decodes the skips of a single agent, which may have earlier names of its host.
+// ownSkips decodes the skips of an agent without a cluster. The annotations may contain earlier names of its host.
 func (s *snapshot) ownSkips(annotations []history.Annotation) (skips []outcome.Skip) {
 	for i := range annotations {
 		skips = append(skips, outcome.ReadSkips(annotations[i].Node, annotations[i:i+1])...)
@@ -216,9 +217,10 @@ func (s *snapshot) ownSkips(annotations []history.Annotation) (skips []outcome.S
 // chainLedger is the ledger of the firings that can matter now.
 type chainLedger struct {
 	*ledger.Ledger
-	// completeFrom is the time from which the ledger has all records. It lists only the problems among the earlier ones.
+	// completeFrom is the time from which the ledger has all records. Of the earlier firings that a success has overtaken,
+	// only those that are still a problem can be trusted.
 	completeFrom time.Time
-	isPartial    bool // The newest outage began before that time.
+	isPartial    bool // The ledger needs records from before completeFrom, but the archive was not read.
 }
 
 // entriesOf returns the result of Ledger.Of that can be trusted. l may be nil.
@@ -231,7 +233,7 @@ func (l *chainLedger) entriesOf(job string) []*ledger.Entry {
 	})
 }
 
-// ledgerOf returns the ledger of a source, or nil if nothing but successes can matter.
+// ledgerOf returns the ledger of a source, or nil if all the records that matter are successes.
 func (s *snapshot) ledgerOf(src chainSource) *chainLedger {
 	l, isKnown := s.ledgers[src.key()]
 	if !isKnown {
@@ -261,7 +263,7 @@ func (s *snapshot) readLedger(src chainSource) *chainLedger {
 	return cmp.Or(s.withArchive(src, c, horizon), l)
 }
 
-// addLedgers adds Timeline.Ledgers for some hosts. They are ignored unless each host of a cluster has its own firings.
+// addLedgers adds the ledgers of some hosts to Timeline.Ledgers. If the job has only one ledger, hosts is ignored.
 func (s *snapshot) addLedgers(t *health.Timeline, hosts []string) {
 	if job := t.Status.Job; s.runs.alone || !s.perHost(job) || job.Local {
 		hosts = []string{""}

@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// The recent history has about 50 records of each job. A longer outage is read from the archive once, and then kept as a
-// summary that grows with it.
+// The recent history has about 50 records of each job. The records of a longer outage are read from the archive once, and
+// cached as a summary. The summary is extended as further records leave the recent history.
 
 const (
 	// maxOutageRecords limits the records of a chain that are read to find its problems.
@@ -24,7 +24,8 @@ const (
 	maxArchivedHosts = 16
 	// startsEarly is how much earlier than its firing a run may have started, according to the clock of its node.
 	startsEarly = time.Minute
-	// A summary is rebuilt after summaryLife, or after pendingLife if it can change without a recent record.
+	// A summary is rebuilt after summaryLife. If it includes pending work, or the archive is still catching up, it can change
+	// without a new record in the recent history, and is rebuilt after pendingLife.
 	summaryLife = time.Hour
 	pendingLife = time.Minute
 )
@@ -36,13 +37,14 @@ var ledgerKinds = []string{"", history.SkipKind, history.DismissalKind, history.
 type outage struct {
 	from, cut time.Time        // cut is exclusive
 	entries   [][]ledger.Entry // for each job
-	// known has the recent records that could have changed the entries when they were made.
+	// known lists the recent records that affect the entries and that the entries already reflect. Any further record of that
+	// kind makes the outage outdated.
 	known   map[recordID]bool
 	basis   outageBasis
 	expires time.Time // by the monotonic clock
 }
 
-// outageBasis has the other facts that an outage depends on.
+// outageBasis holds the facts other than records that an outage depends on. If one of them changes, the outage is rebuilt.
 type outageBasis struct {
 	loaded        time.Time
 	jobs          int
@@ -104,7 +106,7 @@ func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon ti
 	return &chainLedger{Ledger: ledger.Read(c), completeFrom: o.from}
 }
 
-// currentOutage returns the kept outage of a chain, or nil if it is missing or outdated.
+// currentOutage returns the cached outage of a chain, or nil if it is missing or outdated.
 func (s *snapshot) currentOutage(src chainSource, recent *ledger.Chain) *outage {
 	if o := s.outages.get(src.key()); o != nil && s.isCurrent(o, recent) {
 		return o
@@ -120,7 +122,8 @@ func (s *snapshot) updateOutage(src chainSource, recent *ledger.Chain, horizon t
 	if o != nil && !o.cut.Before(horizon) { // Another caller has just made it.
 		return o
 	}
-	// The newer half of the recent records stays outside, so that the summary lasts for a while.
+	// The summary also covers the older half of the time since the horizon, so that it need not be extended for each new
+	// record.
 	if o = s.summarize(src, recent, o, horizon.Add(s.now.Sub(horizon)/2).Truncate(time.Second).Add(time.Second)); o != nil {
 		s.outages.put(src.key(), o)
 	}
@@ -148,7 +151,8 @@ func (o *outage) has(matches func(ledger.Entry) bool) bool {
 	return slices.ContainsFunc(o.entries, func(entries []ledger.Entry) bool { return slices.ContainsFunc(entries, matches) })
 }
 
-// summarize returns the outage up to a cut, or nil. It extends an earlier outage, unless that is nil.
+// summarize returns the outage of the firings before cut, or nil if the archive cannot be read. If earlier is not nil, the
+// result extends that outage, and only the newer records are read.
 func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *outage, cut time.Time) *outage {
 	o, c := &outage{cut: cut, known: make(map[recordID]bool), expires: time.Now().Add(summaryLife)}, recent.Clone()
 	reach := func() time.Time { return ledger.Read(c).Reach() }
@@ -181,14 +185,14 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	return o
 }
 
-// recordID identifies a record, and differs when a run has ended.
+// recordID identifies a record. The recordID of a run changes when the run ends.
 type recordID struct {
 	job, id string
 	at      int64
 }
 
-// affecting yields the records of a chain that can change what has become of the firings before a cut, other than by a later
-// scheduled success.
+// affecting yields the records of a chain that can change the results of the firings before a cut. It omits the scheduled
+// successes of later firings, because ledger.Read applies those to a summary itself.
 func affecting(c *ledger.Chain, cut time.Time) iter.Seq[recordID] {
 	var ids []recordID
 	for _, j := range c.Jobs {
@@ -214,8 +218,9 @@ func affecting(c *ledger.Chain, cut time.Time) iter.Seq[recordID] {
 	return slices.Values(ids)
 }
 
-// addArchived adds the archived records of a chain to its recent records, back to the firing that reach returns. It calls reach
-// again from time to time. It returns the oldest firing that has all its records, and does not wait for the disk.
+// addArchived adds the archived records of a chain to its recent records, newest first, back to the firing that reach returns.
+// It calls reach repeatedly, because the added records can change the answer. It returns the time from which c has all
+// records. It does not wait for pending writes, and ok is false if the archive cannot be read.
 func (s *snapshot) addArchived(src chainSource, c *ledger.Chain, reach func() time.Time) (from time.Time, ok bool) {
 	var names []string
 	isRecent := make(map[string]bool)
@@ -254,7 +259,7 @@ func (s *snapshot) addArchived(src chainSource, c *ledger.Chain, reach func() ti
 	return reach(), ok
 }
 
-// belongsTo reports whether a record of a source's host is about one of its jobs.
+// belongsTo reports whether an archived record of a source's host belongs to the given job.
 func (s *snapshot) belongsTo(record history.Record, src chainSource, job *scheduler.JobStatus) bool {
 	name := job.Job.Name
 	if n := record.Annotation; n != nil && n.Kind != history.SkipKind && (n.Kind == history.HostDismissalKind) != s.perHost(job.Job) {
@@ -269,7 +274,7 @@ func (s *snapshot) belongsTo(record history.Record, src chainSource, job *schedu
 	return s.cfg.History.JobOf(record) == name
 }
 
-// roundAt returns what has become of one firing of a chain, however old it is.
+// roundAt returns the round of one firing of a chain. It reads the archive if the firing is before the horizon.
 func (s *snapshot) roundAt(src chainSource, firing time.Time) ledger.Round {
 	horizon := s.horizonOf(src)
 	c := s.recentChain(src, horizon)

@@ -15,8 +15,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// Every firing of a job with onMissed: run-all counts, however many later firings succeed. Each such chain has a mark, before
-// which no firing is open, so that its ledger needs only the later records. The node that starts the chain advances the mark.
+// Every firing of a job with onMissed: run-all must be done, however many later firings succeed. So that the ledger need not
+// read the whole history, each such chain has a mark, and the rule applies only to the firings from that time on. The node
+// that starts the chain advances the mark, but never past a firing that is a problem or is pending.
 
 const (
 	// markCheck is the Alarm.Check of a shared chain's mark. ownMarksValue is the name of markStore.stored in history.LocalKV.
@@ -25,16 +26,18 @@ const (
 
 	// MarkInterval is how often the agent calls UpdateMarks.
 	MarkInterval = 15 * time.Second
-	// markStep is how far a mark falls behind before it is written again, unless the recent history is shorter.
+	// markStep is how far a stored mark may fall behind before it is written again. The step is smaller if the recent history
+	// covers less than twice that time.
 	markStep = 24 * time.Hour
-	// forgottenListed is how long a forgotten firing waits for a sender of onProblem.
+	// forgottenListed is how long a forgotten firing is listed as a problem, so that a node can notify the receivers of
+	// onProblem.
 	forgottenListed = time.Hour
 )
 
 // mark is the ledger.Chain.Mark of a chain. Its JSON form is stored.
 type mark struct {
 	From  time.Time `json:"from"`
-	Holds bool      `json:"holds,omitempty"` // the firing at From is a problem
+	Holds bool      `json:"holds,omitempty"` // The firing at From is a problem or is pending, and keeps the mark from advancing.
 }
 
 // forgottenFiring is an undone firing whose record has been deleted. Its JSON form is stored.
@@ -44,13 +47,14 @@ type forgottenFiring struct {
 	At     time.Time `json:"at"`
 }
 
-// markStore holds what this node keeps for itself. It is safe for concurrent use.
+// markStore holds the marks and the forgotten firings that this node does not share with other nodes. It is safe for
+// concurrent use.
 type markStore struct {
 	kv *history.LocalKV
 
 	mu     sync.Mutex
 	stored *storedMarks
-	// oldMemberAt is when a member last had a version that lacks the marks.
+	// oldMemberAt is when markOf last found a member with version 0.11, which does not support marks.
 	oldMemberAt time.Time
 }
 
@@ -105,7 +109,9 @@ func (s *snapshot) storeMark(job *jobspec.Job, next mark) {
 	})
 }
 
-// markOf returns the mark of a source, or the zero mark. Until the mark is stored, it is when the job was loaded.
+// markOf returns the mark of a source. It returns the zero mark if the job does not have onMissed: run-all, or if the source
+// belongs to a different host. Until a mark is stored, the mark is the time when the jobs were loaded, or zero while any
+// member has version 0.11.
 func (s *snapshot) markOf(src chainSource) mark {
 	job := src.first().Job
 	if job.OnMissed != jobspec.MissedRunAll || src.host != "" && !s.isOwn(src) {
@@ -114,7 +120,7 @@ func (s *snapshot) markOf(src chainSource) mark {
 	if stored := s.storedMark(job); !stored.From.IsZero() {
 		return stored
 	}
-	hasOldMember := len(s.oldMembers()) > 0 // It would resolve the alerts that it does not know.
+	hasOldMember := len(s.oldMembers()) > 0 // Such a member would resolve the alerts about undone firings.
 	s.marks.mu.Lock()
 	defer s.marks.mu.Unlock()
 	if hasOldMember {
@@ -170,7 +176,8 @@ func (s *snapshot) updateMark(src chainSource, job *jobspec.Job) {
 	}
 }
 
-// nextMark returns the newest mark before which no firing of a chain is open.
+// nextMark returns the latest mark that does not pass a firing which is a problem or is pending. It returns old if this node
+// may lack records.
 func (s *snapshot) nextMark(src chainSource, old mark) mark {
 	mayLackRecords := s.coverage().CatchingUp ||
 		!s.isOwn(src) && slices.ContainsFunc(s.findVoters(), func(h health.Host) bool { return h.Down })
@@ -204,7 +211,7 @@ func (s *snapshot) nextMark(src chainSource, old mark) mark {
 	return mark{From: timing.Later(old.From, settled.Truncate(time.Second))}
 }
 
-// isForgotten reports whether a firing has stopped being a problem only because its records are no longer read.
+// isForgotten reports whether a firing has stopped being a problem only because its records can no longer be found.
 func (s *snapshot) isForgotten(src chainSource, firing time.Time) bool {
 	round := s.roundAt(src, firing)
 	return !round.Has(func(e *ledger.Entry) bool { return e.Cause != ledger.Absent })

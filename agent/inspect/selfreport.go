@@ -120,7 +120,7 @@ func (s *snapshot) jobReport(status *scheduler.JobStatus, firings *health.Firing
 }
 
 // mustRepeatRecords reports whether this host may have a problem that the other nodes cannot see. They may have dropped its
-// records to make room for those of other hosts, and they lack its mark. The records of a Local job have their own room.
+// records to make room for those of other hosts, and they lack its mark. The records of a Local job have a separate limit.
 func (s *snapshot) mustRepeatRecords(status *scheduler.JobStatus) bool {
 	if s.runs.alone {
 		return false

@@ -50,7 +50,8 @@ func (in *Inspector) IsFailing(name string) bool {
 	})
 }
 
-// addStandings completes the steps of a round of one of this node's chains. An old round needs the archive.
+// addStandings sets the standings of the steps in a round of one of this node's chains. If the round is before the horizon, it
+// does nothing unless withArchive is set.
 func (in *Inspector) addStandings(steps []api.Step, firing time.Time, withArchive bool) {
 	job, exists := in.cfg.Dispatcher.Job(steps[0].Name)
 	if !exists {

@@ -22,9 +22,9 @@ import (
 // Options holds the user's choices, and the size of the plan.
 type Options struct {
 	Lost, Paused, Latest bool // as in api.RepairQuery
-	// OnlyProblems leaves out the firings whose problem a later success has ended.
+	// OnlyProblems omits the firings that are no longer a problem because of a later success.
 	OnlyProblems bool
-	// Chains is the number of chains in the whole plan, which share its room.
+	// Chains is the number of chains in the whole plan. Each chain gets an equal share of maxPlan.
 	Chains int
 }
 
@@ -34,11 +34,12 @@ type Chain struct {
 	Name string // the first of the jobs that the user may see
 	Host string // as in api.RepairWork
 
-	// KnownUpTo is as in scheduler.RepairCondition. Repeats lists the later requests whose records have arrived.
+	// KnownUpTo is as in scheduler.RepairCondition. Repeats lists the requests after that time whose records this node has.
 	KnownUpTo time.Time
 	Repeats   []scheduler.Repeat
 
-	// Paused has the names of the jobs that are paused now. Obstacles says for some jobs why the connected node cannot start them.
+	// Paused has the names of the jobs that are paused now. Obstacles maps the name of a job to the reason why the node that
+	// makes the plan cannot start it.
 	Paused    map[string]bool
 	Obstacles map[string]string
 	// Silent lists the runs in progress whose nodes do not answer.
@@ -48,7 +49,7 @@ type Chain struct {
 	Outdated string
 	// Refusal says why the request cannot repair or dismiss the chain's firings, or is "".
 	Refusal string
-	// OldMembers names the members that would repeat steps which are done, or is "".
+	// OldMembers names the members with version 0.11, which would repeat the steps that are done. It is "" if there are none.
 	OldMembers string
 	// Hidden is set if the user may not start all jobs of the chain.
 	Hidden bool
@@ -58,7 +59,8 @@ type Chain struct {
 	IsService bool
 }
 
-// A plan lists at most maxFirings firings for each job and state. It lists fewer if it would otherwise exceed maxPlan.
+// A plan lists at most maxFirings firings for each chain and state. It lists fewer if their total would otherwise exceed
+// maxPlan.
 const (
 	maxFirings = 1000
 	maxPlan    = 50_000
@@ -106,12 +108,12 @@ type planner struct {
 	Options
 
 	work           []api.RepairWork
-	room           int            // how many firings work may have for each state
-	counts         map[string]int // the firings in work, by state
+	room           int            // the maximum number of firings that work lists for each state
+	counts         map[string]int // the firings in work by state; a range that is left alone counts as one
 	dismissal      api.Dismissal
 	foundDismissed bool
 
-	usualFingerprint string // that of the firings which nobody has repeated
+	usualFingerprint string // the fingerprint of the firings that nobody has repeated
 }
 
 // verdict is the plan for one round of the ledger.
@@ -142,7 +144,7 @@ func (p *planner) judgeAll(l *ledger.Ledger) (verdicts []verdict) {
 	return verdicts
 }
 
-// isOver implements Options.OnlyProblems.
+// isOver reports whether Options.OnlyProblems excludes a verdict, because later successes have overtaken all of its stops.
 func (p *planner) isOver(v *verdict) bool {
 	isWanted := func(e *ledger.Entry) bool {
 		return e.LaterSuccess == nil || e.Cause == ledger.Paused && p.Options.Paused
@@ -157,8 +159,8 @@ func (p *planner) addAll(verdicts []verdict) {
 	}
 }
 
-// splitNewest returns the verdict on the newest firing that needs work, and the verdicts before and after it. The firings
-// after it were only skipped, or have no record. newest is nil if there is no such firing.
+// splitNewest returns the verdict on the newest firing that needs work, and the verdicts before and after it. The later
+// firings were skipped by a pause, or this node has no record of them. newest is nil if no firing needs work.
 func (p *planner) splitNewest(verdicts []verdict) (earlier []verdict, newest *verdict, later []verdict) {
 	for i, v := range slices.Backward(verdicts) {
 		if v.state == api.RepairNeedsPaused || v.state == api.RepairNoRecords && p.Outdated == "" {
@@ -176,7 +178,7 @@ func (p *planner) splitNewest(verdicts []verdict) (earlier []verdict, newest *ve
 	return nil, nil, verdicts
 }
 
-// planNewest implements "for crontab entries and run-once, only the newest firing is repaired".
+// planNewest plans a crontab entry or a job with onMissed: run-once, for which only the newest firing is repaired.
 func (p *planner) planNewest(verdicts []verdict) {
 	_, newest, later := p.splitNewest(verdicts)
 	for _, v := range slices.Backward(later) {
@@ -266,7 +268,7 @@ func (p *planner) workFor(v *verdict) *api.RepairWork {
 	return &p.work[i]
 }
 
-// includeInDismissal extends the dismissal of the chain to some firings, which are zero for a manual run.
+// includeInDismissal extends the dismissal of the chain to some firings. The zero span stands for a failed manual run.
 func (p *planner) includeInDismissal(firings history.Span, stops []*ledger.Entry) {
 	d := &p.dismissal
 	for _, e := range stops {
@@ -306,10 +308,11 @@ func (p *planner) planStartsWithoutFiring(l *ledger.Ledger) {
 	}
 }
 
-// fingerprint returns api.RepairFiring.Fingerprint. It names the newest repeat of the firing that has a record.
+// fingerprint returns api.RepairFiring.Fingerprint. It contains the time of the newest repeat of the firing that this node
+// knows, the steps that are done, and the jobs with a successful trial.
 func (p *planner) fingerprint(firing time.Time, r *ledger.Round) string {
 	c := scheduler.RepairCondition{PlannedAt: p.Now, KnownUpTo: p.KnownUpTo, Done: namesOf(r.Select(isKept)), Trials: namesOf(r.Select(hasTrial))}
-	if r.Has(func(e *ledger.Entry) bool { return e.WasKept }) { // The records alone would suggest that a repeat has voided them.
+	if r.Has(func(e *ledger.Entry) bool { return e.WasKept }) { // Otherwise the earlier repair would seem to have made these successes obsolete.
 		c.Done = namesOf(r.Select(func(e *ledger.Entry) bool { return e.Standing == ledger.Done }))
 	}
 	for _, repeat := range p.Repeats {

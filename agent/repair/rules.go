@@ -97,7 +97,7 @@ func (p *planner) isDismissible(v *verdict) bool {
 	case api.RepairNeedsAccess, api.RepairInProgress, api.RepairRepeating, api.RepairApproval, api.RepairNoRecords, api.RepairNeedsPaused:
 		return false
 	}
-	return p.Refusal == "" && (p.Host == "" || p.Obstacles[p.Jobs[0].Name] == "") // The owner of a shared job is not needed.
+	return p.Refusal == "" && (p.Host == "" || p.Obstacles[p.Jobs[0].Name] == "") // A shared job can be dismissed without its owner.
 }
 
 func textIf(condition bool, text string) string {
@@ -121,7 +121,7 @@ func isKept(e *ledger.Entry) bool      { return e.IsKept }
 func hasTrial(e *ledger.Entry) bool    { return isStarted(e) && e.HasSuccessfulTrial() }
 func wasRejected(e *ledger.Entry) bool { return e.Job.Approval && e.Run != nil }
 
-// isRunning finds a later step that runs despite the failure. A repair would replace it.
+// isRunning refuses the repair while a later step runs despite the failure, because the repair would replace that run.
 func isRunning(_ *planner, v *verdict) string {
 	return textIf(v.Has(func(e *ledger.Entry) bool { return e.IsBehindStop && hasProcess(e) }), runningText)
 }
@@ -133,7 +133,7 @@ func lacksRecords(p *planner, v *verdict) string {
 	return p.Outdated
 }
 
-// isPausedNow includes the later steps, which the repaired round would skip.
+// isPausedNow refuses the repair if any job that it would start is paused, because the round would skip that job.
 func isPausedNow(p *planner, v *verdict) string {
 	return textIf(v.Has(func(e *ledger.Entry) bool { return isStarted(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
 }
@@ -161,7 +161,7 @@ func needsUser(p *planner, v *verdict) string {
 	return ""
 }
 
-// mayHaveRun implements "whatever may have been done needs -lost".
+// mayHaveRun refuses to repeat work that may have been done, unless the user has given -lost.
 func mayHaveRun(p *planner, v *verdict) string {
 	return textIf(v.Doubt() != "" && !p.Lost, v.Doubt()+" (add -lost)")
 }

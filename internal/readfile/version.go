@@ -3,8 +3,8 @@ package readfile
 // largeSize is the size, in bytes, above which a check for changes relies on a Version instead of reading the file.
 const largeSize = 256 << 10
 
-// Version differs after each change to a file. Unlike the modification time, it cannot be set by the program that writes
-// the file.
+// Version identifies the content of a file, and changes whenever the file does. Unlike the modification time, it cannot be set
+// by the program that writes the file.
 type Version struct {
 	device, inode uint64
 	size          int64

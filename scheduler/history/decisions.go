@@ -15,7 +15,7 @@ import (
 type supersedable[T any] interface {
 	// compare orders the decisions in the same way on all nodes, the oldest first.
 	compare(other T) int
-	// replacing returns the decision with what it must remember of an older one.
+	// replacing returns the decision, with any data that it must keep from the older decision that it replaces.
 	replacing(older T) T
 }
 
@@ -27,8 +27,9 @@ func newerOf[T supersedable[T]](known, other T) (merged T, otherIsNewer bool) {
 	return known.replacing(other), false
 }
 
-// revisionAt returns the revision of a decision that follows a known revision. It is a hybrid clock: the time in Unix
-// milliseconds, unless that is not higher. The newer decision thus wins even if its node did not know the older decision.
+// revisionAt returns the revision for a new decision, given the highest known revision. Revisions are a hybrid clock: the
+// result is the time in Unix milliseconds, or known+1 if that is higher. The newer decision thus wins even if its node did not
+// know the older decision.
 func revisionAt(at time.Time, known uint64) uint64 {
 	return max(known+1, uint64(max(0, at.UnixMilli())))
 }
@@ -37,7 +38,8 @@ func revisionAt(at time.Time, known uint64) uint64 {
 type listedDecision[T any] interface {
 	supersedable[T]
 	isSame(other T) bool
-	// rank is lower for the decisions that other nodes need more. It is forgotten once nobody needs the decision.
+	// rank is the priority of the decision when space is limited, and lower ranks are kept first. It returns the constant
+	// forgotten once the decision is no longer needed.
 	rank(now time.Time) int
 }
 
@@ -52,7 +54,7 @@ const (
 type decisionList[T listedDecision[T]] struct {
 	kv    *LocalKV
 	name  string
-	items []T // It is replaced, and never changed.
+	items []T // The slice is replaced as a whole, and never modified in place.
 }
 
 // load reads the stored list. A damaged list counts as empty, and the other nodes replace it.
@@ -62,7 +64,7 @@ func (l *decisionList[T]) load() {
 	}
 }
 
-// all returns the decisions that other nodes need, by rank. The newest of each rank comes first.
+// all returns the decisions that are not forgotten, sorted by rank. The newest of each rank comes first.
 func (l *decisionList[T]) all() []T { return mostNeeded(l.items, l.kv.now()) }
 
 // add merges some decisions into the list, and reports whether it has changed.
@@ -83,7 +85,7 @@ func (l *decisionList[T]) replace(items []T) (changed bool) {
 	return true
 }
 
-// withDecisions returns a new list that also has some further decisions.
+// withDecisions returns a copy of a list into which some decisions have been merged.
 func withDecisions[T listedDecision[T]](list, decisions []T) []T {
 	list = slices.Clone(list)
 	for _, d := range decisions {

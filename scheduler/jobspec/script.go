@@ -13,7 +13,7 @@ import (
 // Script is the file that a job runs instead of a command. Command.Argv then holds the path as it is written in the
 // configuration, followed by the arguments.
 type Script struct {
-	Name string // Name is that of the file in Job.Files.
+	Name string // the name of the script in Job.Files
 	// Interpreter comes from the #! line. If it is nil, the job's shell runs the script with Command.Options.
 	Interpreter []string
 	// Rewritten is the result of RewrittenScript, or nil if the shell runs the script as it is.

@@ -34,7 +34,8 @@ func (c *Chain) entryOf(j *Job, r *Round) Entry {
 	return e
 }
 
-// withoutCancelledRepeats implements "cancelling a run does not clear a problem".
+// withoutCancelledRepeats drops the newest runs of a firing if a user has cancelled them, so that cancelling a run does not
+// hide the failure or the miss before it. It keeps the firing's first run, unless the firing was missed.
 func withoutCancelledRepeats(runs []*history.Run, wasMissed bool) []*history.Run {
 	for len(runs) > 0 && runs[len(runs)-1].CancelledByUser() && (len(runs) > 1 || wasMissed) {
 		runs = runs[:len(runs)-1]
@@ -42,8 +43,9 @@ func withoutCancelledRepeats(runs []*history.Run, wasMissed bool) []*history.Run
 	return runs
 }
 
-// stillCounts reports whether a run is the job's result, although an earlier job was repeated at the given time. A repeat
-// starts the later steps again, but a repair leaves out those that are done.
+// stillCounts reports whether a run remains the job's result after an earlier job of the round was repeated at repeatedAt. A
+// plain repeat starts all later steps again, which makes their old runs obsolete. A repair does not start the steps that are
+// done, so their successes still count.
 func (j *Job) stillCounts(run *history.Run, repeatedAt time.Time) bool {
 	if !run.RepeatedAt.Before(repeatedAt) {
 		return true
@@ -52,7 +54,7 @@ func (j *Job) stillCounts(run *history.Run, repeatedAt time.Time) bool {
 	return run.Outcome == history.Success && !wasStartedAgain
 }
 
-// readRuns completes an entry from the attempts that had the firing's own values.
+// readRuns completes an entry from the attempts that are not trials.
 func (c *Chain) readRuns(e *Entry, own []*history.Run) {
 	run := own[len(own)-1]
 	e.Run, e.At, e.WasKept = run, run.FinishedAt, run.RepeatedAt.Before(e.repeatedAt)
@@ -74,7 +76,8 @@ func (c *Chain) readRuns(e *Entry, own []*history.Run) {
 	}
 }
 
-// countFailures returns 1 for an unsuccessful run that was really attempted.
+// countFailures returns how much an unsuccessful run adds to Entry.Failures. A cancelled run does not count, unless it was
+// killed at shutdown.
 func countFailures(run *history.Run) int {
 	if run.Outcome == history.Cancelled && !run.KilledAtShutdown() {
 		return 0
@@ -82,7 +85,7 @@ func countFailures(run *history.Run) int {
 	return 1
 }
 
-// stateLag is how long this node's copy of a state may still show a run that has ended.
+// stateLag is how long this node's copy of a state may still show a run as in progress after the run has ended.
 const stateLag = 15 * time.Second
 
 func (c *Chain) causeOfRun(j *Job, run *history.Run) Cause {
@@ -105,13 +108,14 @@ func (c *Chain) causeOfRun(j *Job, run *history.Run) Cause {
 	return Failed
 }
 
-// mayStillRetry reports whether a retry that a run has announced may be waiting, or may have left no record here yet. A node
-// that has its own state knows that the retry was dropped.
+// mayStillRetry reports whether the retry that a run has announced may still be waiting, or may have run without its record
+// having arrived. It returns false only if this node alone keeps the chain's state, and that state no longer contains the
+// firing.
 func (j *Job) mayStillRetry(run *history.Run) bool {
 	return j.Progress == nil || j.Progress.Shared || anyContains(j.Progress.Pending, run.Firing)
 }
 
-// readOtherRecords completes the entry of a job that has no run in the present pass of its round.
+// readOtherRecords completes the entry of a job that has no run in the round, or whose run a repeat has made obsolete.
 func (c *Chain) readOtherRecords(e *Entry, r *Round) {
 	j, firing := e.Job, r.sample()
 	miss, skip := j.missOf(firing), j.newestSkip(firing, e.repeatedAt)
@@ -178,8 +182,8 @@ func readSkip(e *Entry, r *Round, skip *outcome.Skip) {
 	}
 }
 
-// waitsForAddedJob reports whether a repair has skipped a blocked step, because the step now also follows a job that is not
-// part of the round.
+// waitsForAddedJob reports whether a step is still blocked although a repair has recorded it as skipped. That happens if the
+// step now also follows a job that was added after the round began.
 func (j *Job) waitsForAddedJob(r *Round, skip *outcome.Skip) bool {
 	wasBlocked := false
 	for s := range j.skipsOf(r.sample()) {
@@ -189,10 +193,12 @@ func (j *Job) waitsForAddedJob(r *Round, skip *outcome.Skip) bool {
 	return skip.Code == outcome.CodeUpstream && wasBlocked && r.follows(j, isMissing)
 }
 
-// hasRejoined reports whether a step was skipped because it, or a step before it, has left the chain and come back.
+// hasRejoined reports whether a step was skipped because it, or a step before it, was out of the chain at the time. The step
+// is in the chain again, or the ledger would not include it.
 func (j *Job) hasRejoined(s *outcome.Skip) bool { return j.IsStep() && s.Code == outcome.CodeRemoved }
 
-// wasBehindLostRun implements "a firing that was skipped for a run on a silent node is undone once that run is lost".
+// wasBehindLostRun reports whether a firing was skipped because of a run on a different node that was later recorded as lost.
+// Such a firing counts as missed.
 func (j *Job) wasBehindLostRun(s *outcome.Skip) bool {
 	if s.Code != outcome.CodeRunningElsewhere {
 		return false
@@ -204,8 +210,8 @@ func (j *Job) wasBehindLostRun(s *outcome.Skip) bool {
 // longestWait is how long a step is presumed to wait if the node does not follow the state of its chain.
 const longestWait = 24 * time.Hour
 
-// recordMayFollow reports whether a step that has no record in a repeated round may still get one. It never does if it was
-// added to the chain later.
+// recordMayFollow reports whether a step that has no record in a repeated round may still get a record. The answer depends on
+// a time limit, because a step that was added to the chain after the round never gets a record.
 func (c *Chain) recordMayFollow(j *Job, r *Round) bool {
 	var dueAt time.Time
 	for b := range r.before(j) {

@@ -2,7 +2,17 @@
 // firing. It uses no clock, lock, goroutine or I/O. Start with [Read].
 //
 // Health, alerts, repairs and the commands all read the ledger, so that they give the same answer. Package inspect collects
-// its input. A job without steps is a chain of one.
+// its input. A job without steps is treated as a chain with one job.
+//
+// The package uses these terms:
+//
+//   - The standing of a job in a round says whether its work is done. Its cause says what has happened to the job.
+//   - A repeat is a run that a user has requested for a firing. A trial is a repeat with values other than the firing's own.
+//   - A stop is a job at which a round has stopped, and at which a repair therefore begins.
+//   - A success overtakes the earlier unsuccessful firings of its job. That usually ends their problem, but leaves them undone.
+//   - An outage is the unsuccessful firings of a job between two successes.
+//
+// The files are:
 //
 //	records.go   the input, and its index
 //	firings.go   finds the firings that may be undone, and keeps ranges of firings as ranges

@@ -32,7 +32,8 @@ const (
 	Active   // The job is running, or has yet to start.
 	Awaiting // The job waits for a person's decision.
 
-	// The following causes leave the work undone, unless something settles it.
+	// The following causes leave the work undone, unless a dismissal, a later success or a person's decision makes it
+	// unnecessary.
 
 	Blocked // An earlier job has kept the job from starting.
 	Failed  // The run has failed, was lost, or was cancelled.
@@ -42,11 +43,11 @@ const (
 	Unjudged    // The record of the firing may be on a different node.
 )
 
-// LeavesUndone reports whether the job has not done its work, and will not do it without a person.
+// LeavesUndone reports whether the job has not done its work, and will not do it automatically.
 func (c Cause) LeavesUndone() bool { return c >= Blocked }
 
-// Entry says what has become of one job for one firing, or for consecutive firings with the same fate. An entry can also
-// be about a start without a firing, and its Span is then the time of that start.
+// Entry describes the result of one job for one firing, or for consecutive firings with the same result. An entry can also
+// describe a start without a firing, and its Span is then the time of that start.
 type Entry struct {
 	Job *Job
 	history.Span
@@ -58,36 +59,39 @@ type Entry struct {
 	// Why explains the standings NotNeeded and Unknown.
 	Why string
 
-	// Run is the newest attempt with the firing's own values, and may be in progress. Failure is the newest such attempt that
-	// has ended, unless it has succeeded. Both may be nil.
+	// Run is the newest attempt that is not a trial, and may be in progress. Failure is the newest of these attempts that has
+	// ended, or nil if that attempt has succeeded. Run is nil if the job has no such attempt.
 	Run, Failure *history.Run
-	Failures     int // how many attempts have failed
-	// Miss is set if the job should have started and has not. For a skipped firing, the ledger makes it from the skip.
+	Failures     int // how many attempts have failed since the firing's last success
+	// Miss is set if the job should have started and has not. If a skip has left the work undone, the ledger derives Miss from
+	// the record of the skip.
 	Miss      *history.Missed
 	Dismissal *history.Dismissal // set if a dismissal has settled the firing
 	At        time.Time          // when the result was recorded
 
-	// LaterSuccess is the first success that has overtaken an unsuccessful firing, or nil.
+	// LaterSuccess is the first success that has overtaken this unsuccessful firing, or nil. See later.go.
 	LaterSuccess *history.Run
 	// IsProblem is set if the firing is undone or unknown, and somebody should be told.
 	IsProblem bool
-	// IsStop is set if the round has stopped at this job, so that a repair begins here. IsBehindStop is set if the job waits
-	// for such a job, so that a repair starts it too. IsKept is set for a step that a repair must leave alone, because it is done.
+	// These fields say what a repair does with the job. IsStop is set if the round has stopped at this job, so that a repair
+	// begins here. IsBehindStop is set for a later step that the repair starts too. IsKept is set for a later step that the
+	// repair does not start, because the step is already done.
 	IsStop, IsBehindStop, IsKept bool
-	// WasKept is set for a step that is done, and that an earlier repair has left alone.
+	// WasKept is set for a step that is done, and that an earlier repair did not start again.
 	WasKept bool
 	Remedy  Remedy // set for a problem and for a stop
 
 	// repeatedAt is when a user last asked to repeat the job or an earlier job, apart from trials.
 	repeatedAt   time.Time
-	beginsRepeat bool // That request has named this job.
+	beginsRepeat bool // That request was for this job, and not for an earlier job.
 	trials       []*history.Run
 }
 
-// GoesOn reports whether the job has yet to end.
+// GoesOn reports whether the job is still running or waiting in this round.
 func (e *Entry) GoesOn() bool { return e.Standing == Pending }
 
-// IsRepeated reports whether a user has asked for the job's present work.
+// IsRepeated reports whether a user has requested a run for the firing, either of this job or of an earlier job. Of the
+// trials, only those of this job count.
 func (e *Entry) IsRepeated() bool { return !e.repeatedAt.IsZero() || len(e.trials) > 0 }
 
 // IsLeft reports whether the firing is undone or unknown.
@@ -110,10 +114,10 @@ func (e *Entry) LastRequest() time.Time {
 // WasCancelled reports whether a person has cancelled the newest attempt.
 func (e *Entry) WasCancelled() bool { return e.Cause == Failed && e.Run.CancelledByUser() }
 
-// Since returns the time from which the firing was needed: when it was due, or when a user last asked for it.
+// Since returns the later of two times: when the last firing was due, and when a user last asked to repeat it.
 func (e *Entry) Since() time.Time { return timing.Later(e.Last, e.repeatedAt) }
 
-// Began returns when the job was last attempted, or else when it was due.
+// Began returns when the newest failed attempt began. Without such an attempt, it returns when the last firing was due.
 func (e *Entry) Began() time.Time {
 	if e.Failure != nil {
 		return Began(e.Failure)
@@ -146,7 +150,7 @@ func (e *Entry) Reason() string {
 	return event
 }
 
-// Tally adds up some entries.
+// Tally holds the total period and the total counts of several entries.
 type Tally struct {
 	history.Span
 	Firings  int64

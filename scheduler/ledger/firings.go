@@ -17,7 +17,8 @@ import (
 type Firings struct {
 	history.Span
 	Count int64
-	// IsUnlisted is set if the present schedule cannot tell which firings these are. They lie between the ends of the span.
+	// IsUnlisted is set if the times of the firings are unknown, because the schedule has been edited since. The firings then
+	// lie between First and Last, exclusive.
 	IsUnlisted bool
 
 	series series
@@ -40,10 +41,10 @@ func (f Firings) CutLast() (before, last Firings) {
 	return f.series.from(f.First, f.Last.Add(-time.Nanosecond)), single(f.Last)
 }
 
-// sample returns an instant that stands for all the firings.
+// sample returns the instant at which the records of these firings are looked up. All of the firings have the same records.
 func (f Firings) sample() time.Time {
 	if f.IsUnlisted {
-		return f.Last.Add(-time.Millisecond) // No schedule has this instant, so only ranges cover it.
+		return f.Last.Add(-time.Millisecond) // No firing is at this instant, so only a record of a range covers it.
 	}
 	return f.First
 }
@@ -57,7 +58,7 @@ type series struct {
 	step   time.Duration
 }
 
-// next returns the first firing after an instant, which is not before the beginning of the range by more than a step.
+// next returns the first firing after an instant. If step is set, the instant must be at most one step before origin.
 func (s series) next(after time.Time) time.Time {
 	if s.step == 0 {
 		return s.schedule.Next(after, s.location)
@@ -84,23 +85,24 @@ func (c *Chain) schedule() series {
 	return series{schedule: c.Jobs[0].Schedule, location: c.Jobs[0].Location}
 }
 
-// plainSchedule is the schedule with its excepted dates put back.
+// plainSchedule returns the series of the schedule without its exceptions, so that it includes the excepted dates.
 func (c *Chain) plainSchedule() series {
 	return series{schedule: c.Jobs[0].Schedule.Plain(), location: c.Jobs[0].Location}
 }
 
-// seriesOf finds the firings of a record that has only their ends and their number. ok is false if an edit of the schedule has
-// made that impossible.
+// seriesOf reconstructs the firings of a record that contains only the first firing, the last firing and their number. ok is
+// false if an edit of the schedule has made that impossible.
 func (c *Chain) seriesOf(recorded history.Span, count int64) (s series, ok bool) {
 	s, plain := c.schedule(), c.plainSchedule()
 	if !plain.has(recorded.First) || !plain.has(recorded.Last) {
 		return s, false
 	}
 	if present := s.count(recorded); present <= count {
-		return s, count <= plain.count(recorded) // Any other firings are on dates that are excepted now.
+		return s, count <= plain.count(recorded) // The record's remaining firings are on dates that are excepted now.
 	}
 
-	// The schedule has gained firings. Evenly spaced firings can still be told from the new ones.
+	// The present schedule has more firings in this span than the record. The recorded firings can still be identified if they
+	// were evenly spaced, and are all in the present schedule.
 	const maxChecked = 1000
 	if count < 2 {
 		return s, false
@@ -182,7 +184,8 @@ func (c *Chain) visitUnsuccessful(visit func(first, last time.Time, count int64)
 	}
 }
 
-// cuts returns the instants at which the fate of the firings in some ranges can change, in order.
+// cuts returns the sorted instants at which the ranges must be split, because the firings on the two sides may have different
+// results.
 func (c *Chain) cuts(ranges []firingRange) []time.Time {
 	cuts := []time.Time{c.Mark, c.CompleteAfter.Add(time.Millisecond)}
 	around := func(first, last time.Time) { cuts = append(cuts, first, last.Add(time.Millisecond)) }
@@ -213,7 +216,7 @@ func (c *Chain) cuts(ranges []firingRange) []time.Time {
 	return cuts
 }
 
-// divide passes the firings in a span to add, in parts that contain no cut.
+// divide splits the firings of a span at the cuts, and calls add for each part.
 func (s series) divide(span history.Span, cuts []time.Time, add func(Firings)) {
 	for at := s.next(span.First.Add(-time.Nanosecond)); !at.IsZero() && !at.After(span.Last); {
 		end := span.Last

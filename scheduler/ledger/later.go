@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// The first job's onMissed says whether each firing of a chain counts:
+// The onMissed setting of a chain's first job decides what ends the problem of an undone firing:
 //
 //	run-all    only its own success or a dismissal ends the problem of a firing
 //	skip       a later scheduled success ends the problem too, and so does a manual run of a job without steps
@@ -20,13 +20,14 @@ import (
 
 const madeGoodText = "a later run has succeeded, and only the newest firing matters"
 
-// success is a successful run that can overtake earlier firings.
+// success is a successful run, or a declined approval with onReject: skip.
 type success struct {
 	*history.Run
 	at time.Time // its firing, or the start of a run without a firing
 }
 
-// findSuccesses lists the successes of a job in its index. A run that is dated in the future says nothing about the present.
+// findSuccesses adds the successes of a job to its index. It ignores the runs that are dated in the future, because a wrong
+// clock must not end a problem.
 func (c *Chain) findSuccesses(j *Job) {
 	for _, run := range j.Runs {
 		isDecision := j.Approval && run.Outcome == history.Cancelled
@@ -54,8 +55,8 @@ func (j *Job) isOwn(run *history.Run) bool {
 	return slices.Contains(own, run)
 }
 
-// isInNewRound reports whether a run belongs to the first pass of a round that a user has begun. Such a round takes the place of
-// the earlier rounds, as a scheduled round does.
+// isInNewRound reports whether a run belongs to a new round that a user has started, and not to a repeat or a past firing.
+// Such a round overtakes the earlier rounds, as a scheduled round does.
 func (c *Chain) isInNewRound(run *history.Run) bool {
 	if run.IsForPastFiring(len(c.Jobs) > 1) || c.schedule().has(run.Firing) {
 		return false
@@ -66,7 +67,7 @@ func (c *Chain) isInNewRound(run *history.Run) bool {
 	return !slices.ContainsFunc(c.Jobs, func(j *Job) bool { return slices.ContainsFunc(j.runs[key(run.Firing)], isOfEarlierPass) })
 }
 
-// laterSuccess returns Entry.LaterSuccess.
+// laterSuccess returns the first success that has overtaken an entry, or nil.
 func (c *Chain) laterSuccess(e *Entry) *history.Run {
 	since, all := e.Since(), e.Job.successes
 	if !e.HasFiring {
@@ -76,7 +77,7 @@ func (c *Chain) laterSuccess(e *Entry) *history.Run {
 	}
 	i, _ := slices.BinarySearchFunc(all, since.Add(time.Nanosecond), func(s success, at time.Time) int { return s.at.Compare(at) })
 	for _, s := range all[i:] {
-		// A manual run ends no round, because it does not start the later steps.
+		// A manual run does not overtake a round with several jobs, because it does not start the later steps.
 		if !s.Firing.IsZero() || !e.HasFiring || len(c.Jobs) == 1 && e.Job.hasOwnValues(s.Run, e.Run) {
 			return s.Run
 		}
@@ -84,7 +85,8 @@ func (c *Chain) laterSuccess(e *Entry) *history.Run {
 	return nil
 }
 
-// judgeProblem sets Entry.IsProblem.
+// judgeProblem sets Entry.IsProblem. It also sets LaterSuccess for the pending entries and for those without a firing, which
+// settle does not see.
 func (c *Chain) judgeProblem(e *Entry) {
 	if e.GoesOn() || !e.HasFiring {
 		e.LaterSuccess = c.laterSuccess(e)
@@ -93,7 +95,8 @@ func (c *Chain) judgeProblem(e *Entry) {
 	e.IsProblem = c.isUnwanted(e) && (e.LaterSuccess == nil || everyFiringCounts)
 }
 
-// isUnwanted reports whether a job has left its work undone by itself, and not because a person wanted that.
+// isUnwanted reports whether an entry is undone or unknown for a reason that should be reported. That excludes what a person
+// has intended, such as a pause, and a step that only waits for a failed job.
 func (c *Chain) isUnwanted(e *Entry) bool {
 	switch {
 	case !e.IsLeft(), c.isMisdated(e):
@@ -106,7 +109,8 @@ func (c *Chain) isUnwanted(e *Entry) bool {
 	return e.Cause != Paused && e.Cause != Unjudged
 }
 
-// isMisdated reports whether a result was recorded with a wrong clock. A firing that is not due yet can still run.
+// isMisdated reports whether a result is dated in the future, which means that it was recorded with a wrong clock. Such a
+// result is not a problem, because a firing that is not due yet can still run.
 func (c *Chain) isMisdated(e *Entry) bool {
 	if e.Run != nil {
 		return wallclock.InFuture(e.At, c.Now)
@@ -121,8 +125,9 @@ func (e *Entry) WasProblem() bool {
 	return isOpen && !isIntended && !e.IsProblem && e.LaterSuccess != nil
 }
 
-// Results returns the runs of a job that were its latest result when they ended. That is the result of its newest firing, or of a
-// later run without a firing. It leaves out the runs for older firings, and the trials. The runs must be in the order of their ends.
+// Results returns those runs of a job that were its latest result when they ended. The latest result is that of the newest
+// firing, or of a later run without a firing. Results therefore omits trials, and the runs that a user has requested for older
+// firings. The runs must be sorted by their end times.
 func Results(job *jobspec.Job, runs []*history.Run) []*history.Run {
 	if !slices.ContainsFunc(runs, (*history.Run).IsBackfill) {
 		return runs
@@ -135,7 +140,7 @@ func Results(job *jobspec.Job, runs []*history.Run) []*history.Run {
 		if run.IsBackfill() && (at.Before(newest) || !j.isOwn(run)) {
 			return true
 		}
-		if run.Outcome == history.Success || !run.Firing.IsZero() { // A failed manual run does not outdate the repair of a firing.
+		if run.Outcome == history.Success || !run.Firing.IsZero() { // A repair still counts after a failed manual run.
 			newest = timing.Later(newest, at)
 		}
 		return false

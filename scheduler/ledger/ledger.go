@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// Ledger lists the firings of a chain that are not simply done.
+// Ledger lists the firings of a chain that have had any result other than a scheduled success.
 type Ledger struct {
 	// Rounds has the rounds in the period that have a record other than a scheduled success, oldest first.
 	Rounds []Round
@@ -19,8 +19,8 @@ type Ledger struct {
 	byJob map[string][]*Entry
 }
 
-// Read returns the ledger of a chain. It changes only unexported fields of its argument, which the caller must not
-// change while it uses the result.
+// Read returns the ledger of a chain. It builds an index in the unexported fields of c, and the result refers to c. The caller
+// must therefore not change c while it uses the result.
 func Read(c *Chain) *Ledger {
 	c.buildIndex()
 	l := &Ledger{chain: c, byJob: make(map[string][]*Entry)}
@@ -45,7 +45,8 @@ func Read(c *Chain) *Ledger {
 	return l
 }
 
-// note adds an entry to the result of Of, if the job itself has been unsuccessful.
+// note adds an entry to the result of Of, unless the job has succeeded, was skipped on purpose, or only waits for an earlier
+// job.
 func (l *Ledger) note(e *Entry) {
 	isRetried := e.GoesOn() && e.Failure != nil
 	isOwnFault := e.Cause.LeavesUndone() && (e.Cause != Blocked || e.IsStop)
@@ -54,8 +55,9 @@ func (l *Ledger) note(e *Entry) {
 	}
 }
 
-// Of returns the entries in which a job has been unsuccessful, whether or not they are settled. That includes the failures
-// which are being retried, but not the rounds in which an earlier job's failure has blocked the job.
+// Of returns the entries in which a job has been unsuccessful, including those that a dismissal or a later success has
+// settled. It includes the failures that are being retried, but not the rounds in which an earlier job's failure has blocked
+// the job.
 func (l *Ledger) Of(job string) []*Entry { return l.byJob[job] }
 
 // At returns the round of one firing.

@@ -15,16 +15,16 @@ import (
 // Chain is what a node knows about a chain. If each host has its own firings, it covers one host.
 type Chain struct {
 	Jobs []*Job // in the order of their dependencies
-	// Period limits the firings that get an entry. A zero time is no limit. The records must also include the later
-	// attempts, dismissals and successes.
+	// Period limits the firings that get an entry. A zero time means that there is no limit. The jobs must also have the
+	// attempts, dismissals and successes that were recorded after the period.
 	Period history.Span
 	Now    time.Time
-	// CompleteAfter is the time up to which the record of a success may be missing.
+	// CompleteAfter is the time after which the records are complete. The record of an earlier success may be missing.
 	CompleteAfter time.Time
 	// IsOfHost is set if each host of a cluster has its own firings.
 	IsOfHost bool
-	// Mark is set if every firing counts, because of onMissed: run-all. From that time on, a later success does not end the
-	// problem of an undone firing.
+	// Mark is set only for a chain with onMissed: run-all. An undone firing that was due or repeated at Mark or later remains
+	// a problem even if later firings succeed.
 	Mark time.Time
 }
 
@@ -39,7 +39,7 @@ type Job struct {
 	Dismissals history.Dismissals
 	// Unaccounted lists firings that were due and have no record. Unjudged lists those whose records may be elsewhere.
 	Unaccounted, Unjudged []history.Span
-	// Earlier stands for the firings before the period of the chain; see Ledger.Summary.
+	// Earlier holds the summarized entries of the firings before Chain.Period; see Ledger.Summary.
 	Earlier []Entry
 
 	Progress *Progress   // nil if the node does not follow the state of the chain
@@ -52,10 +52,10 @@ type Job struct {
 type Progress struct {
 	Shared  bool           // The state is in the cluster's store.
 	Open    []time.Time    // the rounds in which the job has not ended
-	Pending []history.Span // These firings are not decided, or their records may not be written yet.
+	Pending []history.Span // The state has not decided these firings, or their records may not be written yet.
 }
 
-// RecordsSettle is how long a node that has caught up with the cluster may still lack the record of a start.
+// RecordsSettle is how long the record of a start may take to reach a node that has caught up with the cluster.
 const RecordsSettle = time.Minute
 
 // Add adds a run, a miss, a skip or a dismissal.
@@ -84,14 +84,14 @@ type index struct {
 	byStart    []*history.Run // all runs that may have started; nil unless a run is lost
 
 	successes    []success      // the successes that can overtake earlier firings, oldest first
-	anySuccesses []success      // all successes, by their starts
+	anySuccesses []success      // all successes, sorted by their start times
 	plainRuns    []*history.Run // the successes without a firing, oldest first
 }
 
 func key(firing time.Time) int64 { return firing.UnixMilli() }
 
-// buildIndex indexes the records of all jobs. It ignores the names in "after" that are not among the earlier jobs, which
-// another host could publish.
+// buildIndex indexes the records of all jobs. It ignores a name in "after" that does not belong to an earlier job of the
+// chain, because the definitions that a different host has published may be inconsistent.
 func (c *Chain) buildIndex() {
 	position := make(map[string]int, len(c.Jobs))
 	for i, j := range c.Jobs {
@@ -157,7 +157,8 @@ func Began(run *history.Run) time.Time {
 	return cmp.Or(run.StartedAt, timing.Later(run.Firing, run.RepeatedAt), run.FinishedAt)
 }
 
-// compareRecords orders the runs of a firing. Of two records of one attempt, a success outweighs any other result.
+// compareRecords orders the runs of a firing, oldest first. If one attempt has two records, a success sorts last, so that it
+// takes precedence.
 func compareRecords(a, b *history.Run) int {
 	if a.ID == b.ID || a.Outcome == history.Success || b.Outcome == history.Success {
 		return cmp.Or(a.AttemptID().Compare(b.AttemptID()), cmp.Compare(weight(a.Outcome), weight(b.Outcome)))
@@ -176,13 +177,15 @@ func weight(o history.Outcome) int {
 	}
 }
 
-// isRefusedStart reports whether a record is about a manual start that was never granted. It says nothing about its firing.
+// isRefusedStart reports whether a record describes a manual start that was never granted. Such a record does not affect the
+// standing of its firing.
 func isRefusedStart(run *history.Run) bool {
 	isManual := run.Trigger == string(outcome.TriggerManual) && run.RepeatedAt.IsZero()
 	return isManual && run.Outcome == history.Cancelled && run.StartedAt.IsZero() && run.Code != history.Requested
 }
 
-// missOf returns the record that the job has missed a firing, or nil. A record that loses work takes precedence.
+// missOf returns the record which says that the job has missed a firing, or nil. If several records cover the firing, a record
+// whose code means that work was lost takes precedence.
 func (j *Job) missOf(firing time.Time) *history.Missed {
 	found := j.misses[key(firing)]
 	for _, m := range j.missRanges {
@@ -206,7 +209,8 @@ func (j *Job) skipsOf(firing time.Time) iter.Seq[*outcome.Skip] {
 	}
 }
 
-// newestSkip returns the newest skip of a firing in the repeat that began at since or later, or nil.
+// newestSkip returns the skip of a firing that belongs to the newest repeat, or nil. It ignores the skips whose RepeatedAt is
+// before since.
 func (j *Job) newestSkip(firing, since time.Time) (newest *outcome.Skip) {
 	for s := range j.skipsOf(firing) {
 		if !s.RepeatedAt.Before(since) {
@@ -221,7 +225,7 @@ func (j *Job) isOpen(firing time.Time) bool {
 	return j.Progress != nil && slices.ContainsFunc(j.Progress.Open, firing.Equal)
 }
 
-// contains reports whether an instant is in a span. A zero end is no limit.
+// contains reports whether an instant is in a span. If s.Last is zero, the span has no end.
 func contains(s history.Span, at time.Time) bool {
 	return !at.Before(s.First) && (s.Last.IsZero() || !at.After(s.Last))
 }

@@ -16,19 +16,19 @@ type Action uint8
 const (
 	// Repair runs the firing with its own values.
 	Repair Action = iota + 1
-	// Repeat is like Repair for a run that a person has cancelled. A repair leaves such a run alone.
+	// Repeat runs the firing again after a person has cancelled its run. A repair does not start such a firing.
 	Repeat
 	// Supply is like Repeat, but the person must give the values in Remedy.Missing, or repeat the jobs in Remedy.From.
 	Supply
-	// Continue starts the jobs in Remedy.From, which passes over the jobs before them.
+	// Continue resumes the round at the jobs in Remedy.From, without running the jobs before them.
 	Continue
-	// Approve decides an approval again.
+	// Approve asks for a new decision on an approval.
 	Approve
 	// Reschedule means that the present schedule lacks the firing. A firing that has a run can still be repeated.
 	Reschedule
 	// Start starts the job or its chain anew, because there is no firing to repeat.
 	Start
-	// Confirm dismisses the firing, because a manual run seems to have done all its work.
+	// Confirm asks the person to dismiss the firing, because a manual run seems to have done all its work.
 	Confirm
 )
 
@@ -62,8 +62,8 @@ func (c *Chain) remedyOf(e *Entry, r *Round) Remedy {
 	return values
 }
 
-// mayBeDoneByHand reports whether a manual run may have done the work of a firing. One run can stand only for the newest firing
-// before it.
+// mayBeDoneByHand reports whether a successful manual run may have done the work of a firing. Only the last firing before the
+// manual run qualifies, and only if the run had that firing's values.
 func (c *Chain) mayBeDoneByHand(e *Entry) bool {
 	run := e.manualSuccess()
 	if run == nil {
@@ -73,7 +73,7 @@ func (c *Chain) mayBeDoneByHand(e *Entry) bool {
 	return (next.IsZero() || next.After(run.StartedAt)) && e.Job.hasOwnValues(run, e.Run)
 }
 
-// valuesRemedy returns the remedy that the values of a failure allow.
+// valuesRemedy returns Supply if the recorded values of the entry's failure cannot be used again, and otherwise Repair.
 func (e *Entry) valuesRemedy() Remedy {
 	if e.Failure == nil {
 		return Remedy{Action: Repair}
@@ -87,7 +87,7 @@ func (e *Entry) valuesRemedy() Remedy {
 	return RemedyOfValues(v)
 }
 
-// RemedyOfValues returns the remedy for a failed run that has nothing unusual but its values.
+// RemedyOfValues returns Supply if a value of a failed run was invalid, unknown or missing, and otherwise Repair.
 func RemedyOfValues(v *history.RunValues) Remedy {
 	switch {
 	case v.BadSource != "":
@@ -98,8 +98,9 @@ func RemedyOfValues(v *history.RunValues) Remedy {
 	return Remedy{Action: Repair}
 }
 
-// continueAfter returns the remedy for a job that has since succeeded outside of its round. The round can continue at the next
-// steps, unless that would bypass an approval or a different job, or a step needs values from the job.
+// continueAfter returns the remedy for a job that has since succeeded in a manual run. The round can continue at the steps
+// that follow the job. The job must instead be repaired if a step needs values from it, or if one of the next steps is an
+// approval, has the rule all_done, or also waits for a different job.
 func (r *Round) continueAfter(e *Entry) Remedy {
 	var next []string
 	for i := range r.Entries {

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// Round says what has become of a firing, or of consecutive firings with the same fate.
+// Round describes the results of all jobs for one firing, or for consecutive firings with the same results.
 type Round struct {
 	Firings
 	Entries []Entry // one for each job of the chain
@@ -87,8 +87,8 @@ func (r *Round) Doubt() string {
 	return ""
 }
 
-// markPassedOver implements "the steps that a person passes over with chain retry -from are not needed". A step with all_done
-// does not need the success of the jobs before it, so its repeat says nothing about them.
+// markPassedOver marks the unsuccessful jobs as not needed if a person has continued the round after them with chain retry
+// -from. A step with all_done runs even if the jobs before it fail, so a repeat of that step does not mark those jobs.
 func (r *Round) markPassedOver() {
 	for i := range slices.Backward(r.Entries) {
 		e := &r.Entries[i]
@@ -122,7 +122,8 @@ func (c *Chain) decideStanding(e *Entry, r *Round) {
 	}
 }
 
-// settle sets the standing of a job that has not done its work.
+// settle sets the standing of a job that has not done its work. The work is not needed if it was dismissed or has become
+// unnecessary. Otherwise it is undone, or unknown if there is a doubt.
 func (c *Chain) settle(e *Entry, r *Round) {
 	e.LaterSuccess = c.laterSuccess(e)
 	e.Dismissal = e.findDismissal(r.sample())
@@ -158,7 +159,7 @@ func (c *Chain) doubt(e *Entry) string {
 	run, miss := e.Run, e.Miss
 	isLost := run != nil && run.Outcome != history.Failure && run.Outcome != history.Cancelled // A later version may add outcomes.
 	isInDoubt := miss != nil && (miss.Code == outcome.CodeFenced || miss.Doubt != "")
-	// The job was shared at that time, so a different host may have finished the firing.
+	// The job ran once for the whole cluster at that time, so a different host may have finished the firing.
 	wasShared := c.IsOfHost && (run != nil && run.Holder != 0 || miss != nil && miss.Once)
 	hadSucceeded := func(earlier *history.Run) bool {
 		return earlier.Outcome == history.Success && !slices.Contains(e.trials, earlier)
@@ -190,8 +191,8 @@ func (e *Entry) manualSuccess() *history.Run {
 	return nil
 }
 
-// findStop decides what a repair would do with a job. It begins at the jobs that are left, and starts the jobs behind them,
-// but not the steps that are done.
+// findStop decides what a repair would do with a job. A repair begins at the earliest jobs that are undone or unknown, and
+// also starts the steps after them, except those that are done.
 func (r *Round) findStop(e *Entry) {
 	isReached := r.follows(e.Job, func(b *Entry) bool { return b.IsStop || b.IsBehindStop })
 	switch {

@@ -8,10 +8,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Summary condenses the result of Of into a few entries for Job.Earlier. Each has the span and the sums of similar entries, and
-// the other fields of the newest. Of the entries that are no longer a problem, it keeps only those of the newest outage.
+// Summary condenses the result of Of into a few entries for Job.Earlier. Similar entries are merged into one, which has their
+// total span and counts, and the other fields of the newest of them. An entry whose problem a later success has ended is
+// dropped, unless it belongs to the newest outage.
 //
-// A summary stays valid while the job gets only scheduled results for later firings.
+// A summary stays valid as long as the job's only new records are scheduled results of later firings.
 func (l *Ledger) Summary(job string) (summary []Entry) {
 	type kind struct {
 		standing                                              Standing
@@ -38,12 +39,12 @@ func (l *Ledger) Summary(job string) (summary []Entry) {
 		summary[i] = sum
 	}
 	for i := range summary {
-		summary[i].Job = nil // The job refers to all records.
+		summary[i].Job = nil // Otherwise the summary would keep all records of the job in memory.
 	}
 	return summary
 }
 
-// NewestOutage returns the success that has ended the newest problem among some entries, or nil.
+// NewestOutage returns the success that has ended the newest outage among some entries, or nil.
 func NewestOutage(entries []*Entry) (end *history.Run) {
 	for _, e := range entries {
 		if e.WasProblem() && (end == nil || e.LaterSuccess.FinishedAt.After(end.FinishedAt)) {
@@ -53,7 +54,7 @@ func NewestOutage(entries []*Entry) (end *history.Run) {
 	return end
 }
 
-// judgeAgain applies the successes since a summary to one of its entries.
+// judgeAgain updates an entry of a summary with the successes that were recorded after the summary was made.
 func (c *Chain) judgeAgain(e *Entry) {
 	if e.LaterSuccess != nil {
 		return
@@ -65,11 +66,13 @@ func (c *Chain) judgeAgain(e *Entry) {
 	c.judgeProblem(e)
 }
 
-// outageKept is how long after its end an outage is still needed, because a recovery names the firings that stay undone.
+// outageKept is how long an outage still matters after its end. The notification of the recovery needs it, to name the firings
+// that stay undone.
 const outageKept = time.Hour
 
-// Reach returns the oldest firing that can matter now, as far as the records show. It is zero if they show no limit. A caller
-// that has only the newest records uses it to find out whether it needs more.
+// Reach returns how far back the records must go for the ledger to be complete. It returns the zero time if these records do
+// not show where the newest outage began. A caller that has only the newest records uses Reach to find out whether it needs
+// older records.
 func (l *Ledger) Reach() time.Time {
 	c := l.chain
 	reach := cmp.Or(c.Mark, c.Now)
@@ -85,8 +88,9 @@ func (l *Ledger) Reach() time.Time {
 	return reach
 }
 
-// newestOutageOf returns the last success before a job's newest outage, or zero if the records have none. It returns the present
-// if the job has no outage that still matters. Repairs count as part of an outage, because they end only their own problems.
+// newestOutageOf returns the time of the last success before a job's newest outage, or zero if the records do not include such
+// a success. It returns Chain.Now if the job has no outage that still matters. A repair does not end an outage, because it
+// settles only its own firing.
 func (l *Ledger) newestOutageOf(j *Job) (success time.Time) {
 	c := l.chain
 	var trouble time.Time
@@ -105,7 +109,7 @@ func (l *Ledger) newestOutageOf(j *Job) (success time.Time) {
 	}
 	for _, s := range j.successes {
 		switch {
-		case s.Firing.IsZero() && len(c.Jobs) > 1: // A manual run ends no round.
+		case s.Firing.IsZero() && len(c.Jobs) > 1: // A manual run does not overtake a round.
 		case !s.at.After(trouble):
 			success = s.at
 		case c.Now.Sub(s.FinishedAt) > outageKept:

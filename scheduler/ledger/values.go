@@ -8,18 +8,19 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// A firing is done only when it has succeeded with its own values. Those are its defaults and the values that it has received,
-// or the values with which a person began a round that was never due. A run with other values is a trial.
+// A firing is done only when it has succeeded with its own values. These are the defaults of its parameters and the values
+// that it has received from earlier jobs. For a round that a person has started, they also include the values that the person
+// has set. A run with different values is a trial.
 
-// OwnRuns returns the runs of a job for one firing that are not trials, oldest attempt first. wasDue says that the firing has
-// the record of a miss or of a pause.
+// OwnRuns returns the runs of a job for one firing that are not trials, oldest attempt first. wasDue says that the firing was
+// recorded as missed or as skipped by a pause, so that its first run does not define its values.
 func OwnRuns(job *jobspec.Job, runs []*history.Run, wasDue bool) []*history.Run {
 	own, _ := (&Job{Job: job}).split(slices.SortedFunc(slices.Values(runs), compareRecords), nil, wasDue)
 	return own
 }
 
-// splitTrials divides the runs for one firing, which are in order. earlierTrials lists the trials of the earlier jobs,
-// because a step that a trial has started is a trial too.
+// splitTrials separates the runs of one firing into own runs and trials. The runs must be sorted, oldest first. earlierTrials
+// lists the trials of the earlier jobs, because a step that a trial has started is a trial too.
 func (j *Job) splitTrials(runs, earlierTrials []*history.Run) (own, trials []*history.Run) {
 	if len(runs) == 0 || runs[0].RepeatedAt.IsZero() {
 		return j.split(runs, earlierTrials, true)
@@ -49,8 +50,8 @@ func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trial
 	return own, trials
 }
 
-// hasOwnValues reports whether each value that a user has set for a run repeats a value of the firing, or supplies a value that
-// the firing lacks. earlier is the firing's last own run, or nil.
+// hasOwnValues reports whether each value that a user has set for a run either equals the firing's value, or supplies a value
+// that the firing lacks. earlier is the firing's previous run that was not a trial, or nil.
 func (j *Job) hasOwnValues(run, earlier *history.Run) bool {
 	if run.Values == nil {
 		return true

@@ -56,7 +56,8 @@ func (s Shell) Command(line string, env []string) (argv, fullEnv []string) {
 	if !s.standsIn {
 		return append(s.Words(), ShellArgv(s.Program, line)[1:]...), env
 	}
-	// Bash gives up a special variable, even a read-only one, if the variable comes from the environment and is then unset.
+	// Bash's special variables must behave like ordinary variables, as they do in dash. A variable loses its special meaning,
+	// even if it is read-only, if bash inherits it from the environment and then unsets it.
 	unset := "unset"
 	for name := range strings.FieldsSeq(bashVariables) {
 		if !slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, name+"=") }) {
@@ -74,12 +75,13 @@ const (
 	// untraced keeps the rest of a function out of the output of set -x.
 	untraced = `{ local - && set +x; } 2>/dev/null; `
 
-	// The echo of dash has only the option -n, and expands backslashes as its %b does. Bash knows more sequences, so a text with
-	// one of those goes to dash. It is passed through a pipe, because it may be too long for an argument.
+	// The echo of dash has only the option -n, and expands backslashes as printf %b does. Bash knows more escape sequences, so
+	// a text that contains one of them is printed by dash. The text is passed through a pipe, because it may be too long for
+	// an argument.
 	dashEcho = `echo() { ` + untraced + `local IFS=' ' format='%b\n'; [ "${1-}" != -n ] || { format=%b; shift; }; case $* in *\\[xuUE]*) ` +
 		`builtin printf %s. "$*" | /bin/sh -c 'text=$(/bin/cat); printf "$0" "${text%.}"' "$format";; *) builtin printf "$format" "$*";; esac; }; `
 
-	// dashPrintf leaves the formats in which the shells differ to dash.
+	// dashPrintf calls the printf of dash for the formats that the two shells treat differently.
 	dashPrintf = `printf() { ` + untraced + `case ${1-} in *\\[xuUE\"\'?]* | *%b*) /bin/sh -c 'printf "$@"' "$0" "$@";; *) builtin printf "$@";; esac; }; `
 )
 
