@@ -531,6 +531,17 @@ func TestSearchNamesItsLimit(t *testing.T) {
 	p.SeeText("output-search", "Not found", "the last 10 finished runs of each job")
 }
 
+func TestScriptIsNotCalledACommand(t *testing.T) {
+	t.Parallel()
+	n := durable(t, `jobs: [{name: dump, schedule: manual, command: "true"}]`)
+	p := openAt(t, n, "/#job/dump", browser.Options{})
+	p.SeeText(jobPage, "Command")
+	n.WriteFile("dump.sh", "#!/bin/sh\n")
+	n.WriteFile("jobs.yaml", `jobs: [{name: dump, schedule: manual, script: dump.sh}]`)
+	command(t, n, "reload")
+	p.SeeText(jobPage, "Script", "dump.sh")
+}
+
 func TestDefinition(t *testing.T) {
 	t.Parallel()
 	const tab, script = "job-definition", "set -e\nfor table in orders '<b>'; do\n  pg_dump -t $table\ndone"

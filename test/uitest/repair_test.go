@@ -189,6 +189,30 @@ func TestPlanOfTheFilteredJobs(t *testing.T) {
 	p.SeeText("action-list", "repair load", "the firing of")
 }
 
+func TestChainPageNamesAnEarlierRoundThatIsUndone(t *testing.T) {
+	t.Parallel()
+	fixed := newGate(t)
+	n := durable(t, fmt.Sprintf(`jobs: [{name: extract, schedule: %q, command: "true"}, {name: load, after: extract, command: "test -e %s"}]`, yearly, fixed))
+	awaitReady(t, n)
+	p := openAt(t, n, "/#chain/extract", browser.Options{})
+	for _, year := range []int{2023, 2024} {
+		command(t, n, "chain", "run", "extract", "-at", firingOf(year))
+		p.SeeText("chain-page h2", fmt.Sprint(year))
+		p.See(step("load", "failed"))
+	}
+	others := browser.TestID("other-failures")
+	p.SeeText(others, "Still undone at", "load", "2 firings")
+
+	fixed.open(t)
+	command(t, n, "repair", "load", "-from", firingOf(2024), "-auto-approve")
+	p.SeeText("chain-page", "All 2 steps succeeded")
+	p.SeeText(others, "the firing of", "2023")
+	examineEverywhere(t, p, "chain-undone")
+
+	command(t, n, "repair", "load", "-auto-approve")
+	p.Gone(others)
+}
+
 func TestCopiedCommandRepairsThePlanAfterTheNextSuccess(t *testing.T) {
 	t.Parallel()
 	fixed := newGate(t)

@@ -8,6 +8,7 @@ import { isPolling, needsApproval, pollingWords, roundWords, stepLook, stepState
 import { ChainGraph } from './chain-graph.js';
 import { newRound, offersOfStep } from '../actions/offers.js';
 import { offerButton, perform } from '../actions/perform.js';
+import { firingsText, undoneOf } from '../actions/undone.js';
 import { actionButton, h, isolated, labelledTable, redraw, warning } from '../lib/dom.js';
 import { count, duration, when } from '../lib/format.js';
 import { unusual, usual } from '../health/job-health.js';
@@ -52,7 +53,7 @@ class ChainPage extends HTMLElement {
     const now = store.now();
     const jobs = chain?.steps
       .map(({ name }) => store.entries.get(name)?.job)
-      .map((job) => [job?.running_on, job?.last_error, job?.last_run]);
+      .map((job) => [job?.running_on, job?.last_error, job?.last_run, job?.health]);
     redraw(this, [this.#rounds.answer, notice, jobs], () => {
       if (!chain) {
         return [h('h1', {}, notice || 'Loading …')];
@@ -69,6 +70,7 @@ class ChainPage extends HTMLElement {
         h('h1', {}, isolated(headline)),
         h('p', { class: 'lead' }, isolated(lead)),
         warning(notice),
+        ...otherFailures(chain, now),
         ...otherApprovals(chain, now),
         h(
           'div',
@@ -101,6 +103,31 @@ function mainButtons({ steps, firing = '' }) {
   return (step ? offersOfStep(step, firing) : []).map((offer) =>
     offerButton(offer.kind === 'retry' ? { ...offer, label: `Retry from ${offer.job}` } : offer),
   );
+}
+
+/**
+ * Links to the steps that have undone firings in other rounds, which the success of the shown round would hide.
+ * @param {Chain} chain
+ * @param {number} now
+ */
+function otherFailures({ firing = '', steps }, now) {
+  const isOtherRound = (/** @type {string} */ at) => Date.parse(at) !== Date.parse(firing);
+  return steps.flatMap(({ name }) => {
+    const job = store.entries.get(name)?.job;
+    return (job ? undoneOf(job) : []).flatMap(({ undone }) => {
+      if (!undone || ![undone.first, undone.last].some(isOtherRound)) {
+        return [];
+      }
+      const link = h('a', { href: jobAddress(name) }, isolated(name));
+      return h(
+        'p',
+        { class: 'remark', 'data-testid': 'other-failures' },
+        'Still undone at ',
+        link,
+        `: ${firingsText(undone, now)}.`,
+      );
+    });
+  });
 }
 
 /**

@@ -36,6 +36,15 @@ function streak({ history }) {
   return history.length - 1 - good;
 }
 
+/** Describes a failure that a later run has not repaired. @param {Condition|undefined} problem @param {number} now */
+function earlierFailure(problem, now) {
+  const { at, failures = 1 } = problem ?? {};
+  if (!at) {
+    return 'Failed.';
+  }
+  return failures > 1 ? `Failed ${count(failures, 'time')}, last at ${when(at, now)}.` : `Failed at ${when(at, now)}.`;
+}
+
 /** @param {Job} job @param {Run} last @param {number} now */
 function failure(job, last, now) {
   if (isApproval(job) && isRejection(last)) {
@@ -49,6 +58,9 @@ function failure(job, last, now) {
     return droppedRetry(job)
       ? `${job.polls ? 'Polling ended without success' : 'Failed, and its retry was dropped'} at ${when(last.finished_at, now)}.`
       : outcome(last, now, null);
+  }
+  if (last.outcome !== 'failure') {
+    return earlierFailure(condition(job, 'failing'), now);
   }
   const counted = problemsOf(job).find((problem) => problem.run_id === last.run_id)?.failures;
   const [tries, rounds] = [last.attempt ?? 1, counted ?? streak(job)];

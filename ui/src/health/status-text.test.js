@@ -56,6 +56,14 @@ const cases = {
     health: { conditions: [{ kind: 'failing', failures: 57 }] },
   }),
   'Failed at least 20 times in a row, last at 04:09.': job(run('failure', '02:09'), { history: failures(20) }),
+  'Failed at 03:00.': job(run('success', '02:09', { attempt: 2 }), {
+    failing_on: ['db2'],
+    health: { conditions: [{ kind: 'failing', code: 'failure', run_id: 'x', at: at('01:00') }] },
+  }),
+  'Failed 2 times, last at 03:00.': job(run('success', '02:09'), {
+    failing_on: ['db2'],
+    health: { conditions: [{ kind: 'failing', code: 'failure', run_id: 'x', at: at('01:00'), failures: 2 }] },
+  }),
   'Overdue: no recent run has succeeded.': job(run('success', '02:09'), { overdue: ['maxTimeSinceSuccess'] }),
   'Failed on db1, db2.': job(run('success', '02:09'), { failing_on: ['db1', 'db2'] }),
   'Failed on n1, n2 and 3 more nodes.': job(run('success', '02:09'), { failing_on: ['n1', 'n2', 'n3', 'n4', 'n5'] }),

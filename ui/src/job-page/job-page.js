@@ -75,7 +75,7 @@ export class JobPage extends HTMLElement {
   section = 'output';
   #recent = new Resource({ ask: api.runs, changed: () => this.#draw(), isShown: () => !this.hidden });
   #subject = new Resource({ ask: () => this.#loadSubject(), changed: () => this.#draw(), isShown: () => !this.hidden });
-  /** The list of jobs does not contain their routes. */
+  /** The list of jobs does not contain their routes and files. */
   #details = new Resource({ ask: api.job, changed: () => this.#draw(), isShown: () => !this.hidden });
 
   #where = h('span', {}, isolated(''));
@@ -378,9 +378,14 @@ export class JobPage extends HTMLElement {
     const awaited = job.awaiting && this.#subject.answer?.awaited;
     redraw(this.#values, [awaited], () => (awaited ? approvalFacts(job, awaited) : []));
     const notice =
-      this.#recent.notice('the recent runs') || this.#subject.notice('the run') || this.#details.notice('the route');
+      this.#recent.notice('the recent runs') ||
+      this.#subject.notice('the run') ||
+      this.#details.notice('the route and the files');
     redraw(this.#notices, notice, () => [warning(notice)]);
-    redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
+    const isScript = this.#details.answer?.files?.some(({ script }) => script);
+    redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host, isScript], () =>
+      about(job, isScript),
+    );
     const facts = [...runFacts(run, job), ...jobFacts(entry, this.#details.answer?.route)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
@@ -465,7 +470,7 @@ function commandBlock(command) {
 }
 
 /** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
-function about({ name, description, command, remote, host }) {
+function about({ name, description, command, remote, host }, isScript = false) {
   const rows = [];
   if (description) {
     const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>
@@ -478,7 +483,7 @@ function about({ name, description, command, remote, host }) {
     const show = h('code', {}, isolated(`yacron2 job show ${format.shellWord(split(name).name)}`));
     rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
   } else if (command) {
-    rows.push(h('dt', {}, 'Command'), h('dd', {}, commandBlock(command.trim())));
+    rows.push(h('dt', {}, isScript ? 'Script' : 'Command'), h('dd', {}, commandBlock(command.trim())));
   }
   return rows;
 }
