@@ -48,8 +48,8 @@ func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 	}
 	repeatsLostRun := len(r.Work) > 1 || j.Retry.Interrupted && !w.isStartedByPerson()
 	failed := result == Failed || result == Lost && repeatsLostRun
-	isRepair := len(r.Work) == 1 && r.Firing != 0 && !w.isScheduled() && !j.Retry.Polls
-	return failed && j.Retry.allowsAnotherAfter(w.Attempt) && (!isRepair || w.Attempt <= maxRepairRetries)
+	isRequested := len(r.Work) == 1 && r.Firing != 0 && !w.isScheduled() && !j.Retry.Polls
+	return failed && j.Retry.allowsAnotherAfter(w.Attempt) && (!isRequested || w.Attempt <= maxRepairRetries)
 }
 
 // nextAttempt returns the retry that takes the place of work that has ended. The retry is not tied to a node:

@@ -57,6 +57,9 @@ func (e *evaluator) addReportedFailure(p *Place) {
 		f := Failure{Run: *run, IsAgain: p.FailedAgain}
 		f.Work = workOf(p.FailedSince.Time, cmp.Or(run.Firing, run.FinishedAt).Time, run.Outcome == api.OutcomeLost)
 		f.Work.Firing, f.HasRun = run.Firing.Time, true
+		if run.Firing.IsZero() || f.Open.First.Before(f.Open.Last) { // The report does not say how many firings are undone.
+			f.Open.Firings = 0
+		}
 		if v := run.Values; v != nil {
 			f.Remedy = ledger.RemedyOfValues(&history.RunValues{Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing})
 		}

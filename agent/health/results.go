@@ -329,7 +329,10 @@ func (e *evaluator) addPastLosses() {
 
 // workOf returns the Work for firings that this node's ledger does not list. first and last are zero for a manual run.
 func workOf(first, last time.Time, isInDoubt bool) Work {
-	open := ledger.Tally{First: cmp.Or(first, last), Last: last, Firings: 1, IsInDoubt: isInDoubt}
+	open := ledger.Tally{First: cmp.Or(first, last), Last: last, IsInDoubt: isInDoubt}
+	if !last.IsZero() {
+		open.Firings = 1
+	}
 	return Work{Open: open, Firing: last, Remedy: ledger.Remedy{Action: ledger.Repair}}
 }
 

@@ -39,14 +39,14 @@ var rules = []struct {
 // judge returns the plan for a round. Its state is "" if the round needs nothing.
 func (p *planner) judge(r *ledger.Round) verdict {
 	v := verdict{Round: r, stops: r.Select(func(e *ledger.Entry) bool { return e.IsStop })}
-	isSilent := func(e *ledger.Entry) bool { return hasProcess(e) && slices.Contains(p.Silent, e.Run) }
+	isSilent := func(e *ledger.Entry) bool { return hasBegun(e) && slices.Contains(p.Silent, e.Run) }
 	isRepeating := func(e *ledger.Entry) bool { return e.GoesOn() && e.IsRepeated() }
 	switch silent := r.Select(isSilent); {
 	case len(silent) > 0:
 		v.state, v.reason, v.stops = api.RepairNoRecords, "it has started on "+silent[0].Run.Node+", which does not answer", nil
 	case len(v.stops) > 0:
 		p.judgeStopped(&v)
-	case r.Has(func(e *ledger.Entry) bool { return e.Cause == ledger.Awaiting }) && !r.Has(hasProcess):
+	case r.Has(func(e *ledger.Entry) bool { return e.Cause == ledger.Awaiting }) && !r.Has(hasBegun):
 		v.state, v.reason = api.RepairApproval, "the round waits for an approval"
 	case r.Has(isRepeating) && !p.Hidden && p.Refusal == "":
 		v.state, v.action = api.RepairRepeating, "wait for the repeat that is in progress"
@@ -115,15 +115,15 @@ func hasRemedy(action ledger.Action) func(*ledger.Entry) bool {
 	return func(e *ledger.Entry) bool { return e.Remedy.Action == action }
 }
 
-func hasProcess(e *ledger.Entry) bool  { return e.Cause == ledger.Active && e.Run != nil }
-func isStarted(e *ledger.Entry) bool   { return e.IsStop || e.IsBehindStop }
+func hasBegun(e *ledger.Entry) bool    { return e.Cause == ledger.Active && e.Run != nil }
+func wouldStart(e *ledger.Entry) bool  { return e.IsStop || e.IsBehindStop }
 func isKept(e *ledger.Entry) bool      { return e.IsKept }
-func hasTrial(e *ledger.Entry) bool    { return isStarted(e) && e.HasSuccessfulTrial() }
+func hasTrial(e *ledger.Entry) bool    { return wouldStart(e) && e.HasSuccessfulTrial() }
 func wasRejected(e *ledger.Entry) bool { return e.Job.Approval && e.Run != nil }
 
 // isRunning refuses the repair while a later step runs despite the failure, because the repair would replace that run.
 func isRunning(_ *planner, v *verdict) string {
-	return textIf(v.Has(func(e *ledger.Entry) bool { return e.IsBehindStop && hasProcess(e) }), runningText)
+	return textIf(v.Has(func(e *ledger.Entry) bool { return e.IsBehindStop && hasBegun(e) }), runningText)
 }
 
 func lacksRecords(p *planner, v *verdict) string {
@@ -135,7 +135,7 @@ func lacksRecords(p *planner, v *verdict) string {
 
 // isPausedNow refuses the repair if any job that it would start is paused, because the round would skip that job.
 func isPausedNow(p *planner, v *verdict) string {
-	return textIf(v.Has(func(e *ledger.Entry) bool { return isStarted(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
+	return textIf(v.Has(func(e *ledger.Entry) bool { return wouldStart(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
 }
 
 func wasPaused(p *planner, v *verdict) string {

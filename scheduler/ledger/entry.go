@@ -85,6 +85,9 @@ type Entry struct {
 	repeatedAt   time.Time
 	beginsRepeat bool // That request was for this job, and not for an earlier job.
 	trials       []*history.Run
+
+	// These say why an unsuccessful firing is not needed: a person has continued the round after the job, or a later success counts.
+	isPassedOver, isMadeGood bool
 }
 
 // GoesOn reports whether the job is still running or waiting in this round.

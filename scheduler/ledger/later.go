@@ -120,7 +120,7 @@ func (c *Chain) isMisdated(e *Entry) bool {
 
 // WasProblem reports whether an entry would be a problem if the job had not succeeded since.
 func (e *Entry) WasProblem() bool {
-	isOpen := e.IsLeft() || e.Why == madeGoodText
+	isOpen := e.IsLeft() || e.isMadeGood
 	isIntended := e.Cause == Paused || e.Cause == Unjudged || e.WasCancelled()
 	return isOpen && !isIntended && !e.IsProblem && e.LaterSuccess != nil
 }

@@ -137,9 +137,9 @@ func (c *Chain) unblock(e *Entry, r *Round) Remedy {
 		if !isNeeded[step] {
 			continue
 		}
-		hasAllInput := !r.follows(step.Job, func(b *Entry) bool { return b.Standing != Done && b.Why != passedOverText })
+		hasAllInput := !r.follows(step.Job, func(b *Entry) bool { return b.Standing != Done && !b.isPassedOver })
 		for b := range r.before(step.Job) { // A blocked approval asks again only after a repeat of the jobs before it.
-			isNeeded[b] = isNeeded[b] || b.Standing != Done && b.Why != passedOverText || hasAllInput && step.Job.Approval
+			isNeeded[b] = isNeeded[b] || b.Standing != Done && !b.isPassedOver || hasAllInput && step.Job.Approval
 		}
 		switch {
 		case !hasAllInput, step.Job.Approval && step.Job.IsStep():

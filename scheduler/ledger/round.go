@@ -92,12 +92,12 @@ func (r *Round) Doubt() string {
 func (r *Round) markPassedOver() {
 	for i := range slices.Backward(r.Entries) {
 		e := &r.Entries[i]
-		if !e.beginsRepeat && e.Why != passedOverText || e.Job.TriggerRule == jobspec.AllDone {
+		if !e.beginsRepeat && !e.isPassedOver || e.Job.TriggerRule == jobspec.AllDone {
 			continue
 		}
 		for b := range r.before(e.Job) {
 			if b.Cause.LeavesUndone() {
-				b.Standing, b.Why = NotNeeded, passedOverText
+				b.Standing, b.Why, b.isPassedOver = NotNeeded, passedOverText, true
 			}
 		}
 	}
@@ -128,13 +128,13 @@ func (c *Chain) settle(e *Entry, r *Round) {
 	e.LaterSuccess = c.laterSuccess(e)
 	e.Dismissal = e.findDismissal(r.sample())
 	isSettled := func(b *Entry) bool {
-		return b.Standing == NotNeeded && b.Cause.LeavesUndone() && b.Why != passedOverText
+		return b.Standing == NotNeeded && b.Cause.LeavesUndone() && !b.isPassedOver
 	}
 	switch {
 	case e.Dismissal != nil:
 		e.Standing, e.Why = NotNeeded, dismissedText
 	case e.LaterSuccess != nil && c.Jobs[0].OnlyNewestFiringMatters():
-		e.Standing, e.Why = NotNeeded, madeGoodText
+		e.Standing, e.Why, e.isMadeGood = NotNeeded, madeGoodText, true
 	case e.Cause == Blocked && !r.follows(e.Job, (*Entry).IsLeft) && r.follows(e.Job, isSettled):
 		e.Standing, e.Why = NotNeeded, "a job before it is not needed"
 	default:

@@ -15,8 +15,8 @@ import (
 // A summary stays valid as long as the job's only new records are scheduled results of later firings.
 func (l *Ledger) Summary(job string) (summary []Entry) {
 	type kind struct {
-		standing                                              Standing
-		hasRun, hasFiring, isProblem, isOvertaken, needsCheck bool
+		standing                                                              Standing
+		hasFailure, hasFiring, isProblem, wasProblem, isOvertaken, needsCheck bool
 	}
 	position := make(map[kind]int)
 	outage := NewestOutage(l.Of(job))
@@ -24,7 +24,7 @@ func (l *Ledger) Summary(job string) (summary []Entry) {
 		if !e.IsProblem && e.LaterSuccess != nil && e.LaterSuccess != outage {
 			continue
 		}
-		k := kind{e.Standing, e.Failure != nil, e.HasFiring, e.IsProblem, e.LaterSuccess != nil, e.Remedy.NeedsCheck}
+		k := kind{e.Standing, e.Failure != nil, e.HasFiring, e.IsProblem, e.WasProblem(), e.LaterSuccess != nil, e.Remedy.NeedsCheck}
 		i, isKnown := position[k]
 		if !isKnown {
 			position[k], summary = len(summary), append(summary, *e)
@@ -61,7 +61,7 @@ func (c *Chain) judgeAgain(e *Entry) {
 	}
 	e.LaterSuccess = c.laterSuccess(e)
 	if e.LaterSuccess != nil && e.IsLeft() && c.Jobs[0].OnlyNewestFiringMatters() {
-		e.Standing, e.Why = NotNeeded, madeGoodText
+		e.Standing, e.Why, e.isMadeGood = NotNeeded, madeGoodText, true
 	}
 	c.judgeProblem(e)
 }
