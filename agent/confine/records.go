@@ -216,7 +216,7 @@ func (s *sender) endsEarlierRun(run *history.Run) bool {
 }
 
 // inferredRun handles the record that the owner of a job writes for a node that is gone. The firing may have no other,
-// so it is kept. But it loses the name of that node, and gives way to whatever that node has recorded of the end.
+// so it is kept. But its node and its start are only what this voter knows, and that node's own record of the end replaces it.
 func (s *sender) inferredRun(run *history.Run) bool {
 	known := s.runWithID(run.Job, run.ID)
 	ofOtherJob := known != nil && known.Job != run.Job
@@ -229,7 +229,7 @@ func (s *sender) inferredRun(run *history.Run) bool {
 	run.Node = ""
 	run.StartedAt = time.Time{}
 	if known != nil { // Without its start, the record would rank below the record of the run in progress.
-		run.StartedAt = known.StartedAt
+		run.Node, run.StartedAt = known.Node, known.StartedAt
 	}
 	return scheduler.IsRunID(run.ID)
 }

@@ -191,4 +191,5 @@ func TestInferredLossEndsARunInProgress(t *testing.T) {
 	require.Len(t, got, 1, "accepted entries")
 	assert.True(t, history.Record{Run: got[0].Run}.Replaces(history.Record{Run: &start}), "the loss should replace the start")
 	assert.WithinDuration(t, start.StartedAt, got[0].Run.StartedAt, 0, "start of the run")
+	assert.Equal(t, start.Node, got[0].Run.Node, "node of the run")
 }
