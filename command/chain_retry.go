@@ -151,6 +151,9 @@ func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, api.StepBlocked); ok {
 		c.hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
+	if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Stopped && s.State == api.StepSucceeded }); i >= 0 {
+		c.hintf("%s has succeeded only in a trial with other values, so the round is still a problem; yacron2 status says what to do", chain.Steps[i].Name)
+	}
 	c.noteFailedRounds(ctx, chain)
 	return nil
 }
@@ -180,13 +183,12 @@ func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 }
 
 // needsRepeat reports whether a round has stopped at a job, or may have, because the job's node does not answer. A blocked step
-// starts only if the user names it. Version 0.11 tells no standing, and a node may know a result only from the state of the chain.
+// starts only if the user names it.
 func needsRepeat(s *api.Step) bool {
-	if s.Standing == "" {
-		return slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State)
-	}
-	return s.State == api.StepUnknown || s.Stopped && s.State != api.StepBlocked && s.State != api.StepSkipped ||
-		s.Standing == api.StandingPending && endedBadly(*s) && s.State != api.StepBlocked // The state may lag behind the record.
+	hasFailed := endedBadly(*s) && s.State != api.StepBlocked
+	// A node may know a result only from the state of the chain, and version 0.11 tells no standing.
+	lacksRecord := s.Standing == "" || s.Standing == api.StandingPending
+	return s.State == api.StepUnknown || hasFailed && (s.Stopped || lacksRecord)
 }
 
 // isNamed reports whether a name refers to a job of a chain. The name of a task may omit its DAG.

@@ -121,7 +121,7 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 // hasFailed reports whether the agent shows a round that has stopped with work undone.
 func (p pastRounds) hasFailed(ctx context.Context, firing time.Time) bool {
 	round, _ := p.round(ctx, firing) // Without an answer, nothing is known to have failed.
-	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return needsRepeat(&s) })
+	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.Stopped || needsRepeat(&s) })
 }
 
 func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {

@@ -74,7 +74,7 @@ jobs:
 	repaired := retry("-set", "CODE=0")
 	repaired.requireCode(t, exitOK)
 	assert.Contains(t, repaired.out, "upload succeeded")
-	retry().expect(t, exitOK, []string{"No job of the round", "Z succeeded.\n"}, nil)
+	retry().expect(t, exitOK, []string{"No job of the round", "Z succeeded.\n"}, []string{"dump has succeeded only in a trial"})
 }
 
 func TestChainRetryDoesNotMistakeTheOldFailureForItsResult(t *testing.T) {
