@@ -27,6 +27,15 @@ func (v Verdict) blockingCondition() *condition {
 // BlocksSteps reports whether a problem of the job keeps the steps after it from running.
 func (v Verdict) BlocksSteps() bool { return v.blockingCondition() != nil }
 
+// OlderStoppedRound returns the round that a problem of the job has stopped, if the job has run in a newer round since.
+func (v Verdict) OlderStoppedRound() api.Instant {
+	c, last := v.blockingCondition(), v.subject.LastRun
+	if c == nil || c.Undone == nil || last == nil || !last.Firing.After(c.Undone.Last.Time) {
+		return api.Instant{}
+	}
+	return c.Undone.Last
+}
+
 // Prerequisites returns the jobs whose success a step needs.
 func (d *Definition) Prerequisites() []string {
 	if d.RunsAfterFailure || d.SwitchedOff {
@@ -36,13 +45,13 @@ func (d *Definition) Prerequisites() []string {
 }
 
 // BlockedCondition returns the condition of a step that an earlier job blocks. host is as in api.Job. cause is the name
-// of the earlier job, or "" if the reader may not see that job.
-func BlockedCondition(step, host, cause string) api.Condition {
+// of the earlier job, or "" if the reader may not see that job. round is zero for the newest round.
+func BlockedCondition(step, host, cause string, round api.Instant) api.Condition {
 	c := api.Condition{
 		Kind: api.ConditionBlocked, BlockedBy: cause, Detail: "an earlier job of its chain has not succeeded",
 		Advice: "To see the round",
 	}
-	advise(&c, api.Remedy{Action: api.RemedyShowChain, Job: step})
+	advise(&c, api.Remedy{Action: api.RemedyShowChain, Job: step, At: round})
 	if cause != "" {
 		c.Detail = "the earlier job " + cause + " has not succeeded"
 	}
@@ -165,7 +174,7 @@ func (r Routing) problemsOf(cause *chainLink, steps []*chainLink) (problems []Pr
 }
 
 func blockedProblem(step *chainLink, cause *Problem) Problem {
-	c := BlockedCondition(step.name, step.host, cause.Job)
+	c := BlockedCondition(step.name, step.host, cause.Job, api.Instant{})
 	return Problem{Grace: cause.Grace, HostJob: cause.HostJob, PerHost: cause.PerHost, Hosts: cause.Hosts, OpenProblem: api.OpenProblem{
 		Key: step.blockedKey(), Kind: c.Kind, Code: c.Kind, Job: step.name, Node: step.host, Since: cause.Since,
 		Cause: c.Detail, Repair: c.Advice + ": " + c.Command,

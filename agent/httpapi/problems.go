@@ -86,7 +86,7 @@ func hideOtherJobs(r *http.Request, job *api.Job) {
 	for i, c := range conditions {
 		conditions[i].Blocks = visibleNames(r, c.Blocks)
 		if c.BlockedBy != "" && !tokenOf(r).sees(c.BlockedBy) {
-			conditions[i] = health.BlockedCondition(job.Name, job.Host, "")
+			conditions[i] = health.BlockedCondition(job.Name, job.Host, "", api.Instant{})
 			conditions[i].Silenced = c.Silenced
 		}
 	}

@@ -11,12 +11,18 @@ import (
 type healthReader struct {
 	*snapshot
 	silences health.Silences
-	// causes has the job that blocks the steps after each job that was evaluated, or "".
-	causes map[hostJob]string
+	// causes has the job that blocks the steps after each job that was evaluated.
+	causes map[hostJob]blocker
+}
+
+// blocker is a job whose problem keeps the later steps from running. It is zero if there is no such job.
+type blocker struct {
+	job   string
+	round api.Instant // see health.Verdict.OlderStoppedRound
 }
 
 func (s *snapshot) healthReader() *healthReader {
-	return &healthReader{snapshot: s, silences: s.Silences(), causes: make(map[hostJob]string)}
+	return &healthReader{snapshot: s, silences: s.Silences(), causes: make(map[hostJob]blocker)}
 }
 
 // addHealth evaluates a job, and completes its entry.
@@ -27,21 +33,21 @@ func (r *healthReader) addHealth(entry *api.Job, status *scheduler.JobStatus) {
 		return
 	}
 	id := hostJob{status.Host, entry.Name}
-	r.causes[id] = "" // The jobs that a host publishes could form a cycle.
+	r.causes[id] = blocker{} // The jobs that a host publishes could form a cycle.
 	cause := r.blockerOf(status)
-	if cause != "" {
-		blocked := health.BlockedCondition(entry.Name, entry.Host, cause)
+	if cause.job != "" {
+		blocked := health.BlockedCondition(entry.Name, entry.Host, cause.job, cause.round)
 		blocked.Silenced = r.silences.CoverWholeJob(verdict)
 		entry.Health.Conditions = append(entry.Health.Conditions, blocked)
 	}
 	if verdict.BlocksSteps() {
-		cause = entry.Name
+		cause = blocker{entry.Name, verdict.OlderStoppedRound()}
 	}
 	r.causes[id] = cause
 }
 
-// blockerOf returns the earlier job whose problem keeps a step from running, or "".
-func (r *healthReader) blockerOf(step *scheduler.JobStatus) string {
+// blockerOf returns the earlier job whose problem keeps a step from running.
+func (r *healthReader) blockerOf(step *scheduler.JobStatus) blocker {
 	definition := health.DefinitionOf(step.Job)
 	for _, name := range definition.Prerequisites() {
 		before := hostJob{step.Host, name}
@@ -50,9 +56,9 @@ func (r *healthReader) blockerOf(step *scheduler.JobStatus) string {
 				r.addHealth(new(r.briefJob(status)), &status)
 			}
 		}
-		if cause := r.causes[before]; cause != "" {
+		if cause := r.causes[before]; cause.job != "" {
 			return cause
 		}
 	}
-	return ""
+	return blocker{}
 }

@@ -109,3 +109,17 @@ func TestUndoneFiringThatRetentionDropsIsReportedOnce(t *testing.T) {
 		assert.Empty(s.t, s.problemCodes(), "problems")
 	})
 }
+
+func TestBlockedStepNamesTheRoundThatIsStillStopped(t *testing.T) {
+	term := newTerminal(t)
+	term.pause = 100 * time.Millisecond
+	playRepairShop(t, "single", func(s *repairShop) {
+		s.policy = leader
+		s.define(scheduledJob("j", "3,4 * * * *"), stepAfter("last", "j"))
+		s.broken.Store("j", true)
+		s.sleepUntil(5 * time.Minute)
+		s.broken.Clear()
+		term.expect(s.victim, "repair -from "+s.minute(4), 0, "Repaired 1 of 1")
+		term.expect(s.victim, "why last", 0, "yacron2 chain show last -at "+s.minute(3))
+	})
+}
