@@ -363,6 +363,9 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"unfinished-round", func(w *world) { w.Setup.Pipeline = true }},
 		{"repaired-twice", func(w *world) { w.repairs(1, 0, 0) }},
 		{"unrepaired-firing", func(w *world) { w.repairs(1, 1) }},
+		{"wrong-standing", func(w *world) {
+			w.repairs(1).Standings = map[int64]NodeStanding{at(60).Unix(): {"a", api.StandingDone}}
+		}},
 		{"two-decisions", func(w *world) { w.Requests = append(w.Requests, w.Requests[0]) }},
 		{"false-report", func(w *world) { w.Reports[0].Hook = onFailure }},
 		{"false-report", func(w *world) { w.miss("tick", "no quorum") }},
