@@ -2,7 +2,10 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // The rules in this file work like an external monitor. They compare what the jobs wrote with what the receiver of
@@ -184,9 +187,21 @@ func noRecovery(e *Evidence) Verdict {
 		v.Cases++
 		stillFails := slices.ContainsFunc(e.runsOf(in.Job), func(r Run) bool { return r.Start.After(e.Healed) && r.Exit != 0 })
 		repaired := in.Job == "" || e.job(in.Job).Name != "" && e.hasRecovered(in.Job) && !stillFails
-		if in.ended.IsZero() && repaired && !e.wipedAfter(in.sender, in.began) {
+		if in.ended.IsZero() && repaired && !e.isTrueLastMessage(in.Problem) && !e.wipedAfter(in.sender, in.began) {
 			v.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, but no node sent its end: %s", in.Key, in.began, in.Cause)
 		}
 	}
 	return v
+}
+
+// isTrueLastMessage reports whether a message rightly says that a firing was never done, and that its record is gone. Such a
+// message has no end. Its key ends with the job and the firing.
+func (e *Evidence) isTrueLastMessage(p Problem) bool {
+	if p.Code != api.CodeUndoneForgotten || len(p.Jobs) != 1 {
+		return false
+	}
+	firing, err := time.Parse(time.DateTime+"Z07:00", p.Key[strings.LastIndex(p.Key, "\t")+1:])
+	return err == nil && !slices.ContainsFunc(e.runsOf(p.Jobs[0]), func(r Run) bool {
+		return r.Firing.Equal(firing) && r.succeeded() && len(e.healthy([]string{r.Node}, r.Start, r.End.Add(slack))) > 0 // A fault can lose its record.
+	})
 }

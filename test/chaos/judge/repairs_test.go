@@ -68,3 +68,13 @@ func TestFiringThatHasSucceededIsNotUndone(t *testing.T) {
 	w.Undone[0].Firing = run.Firing
 	assert.Len(t, wrongStanding(&w.Evidence).Findings, 1, "findings about a firing that has succeeded")
 }
+
+func TestMessageAboutAForgottenFiringNeedsNoEndIfItIsTrue(t *testing.T) {
+	w := healthy()
+	run := w.Runs[0]
+	for firing, isTrue := range map[time.Time]bool{run.Firing: false, run.Firing.Add(-time.Hour): true} {
+		p := Problem{Key: "trouble\t" + firing.UTC().Format(time.DateTime+"Z"), Code: api.CodeUndoneForgotten, Jobs: []string{run.Job}}
+		w.Messages = []Message{{At: at(30), Problems: []Problem{p}}}
+		assert.Equal(t, isTrue, noRecovery(&w.Evidence).Findings == nil, "whether the rule accepts the message about %v", firing)
+	}
+}
