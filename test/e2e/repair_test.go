@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,7 +30,12 @@ func brokenOn(t *testing.T, c *testcluster.Cluster, hosts []string, jobs ...stri
 	}
 	for _, n := range c.Nodes {
 		for _, job := range jobs {
-			mustPrint(t, n, job, "run", job, "-at", pastFiring, "-again", "-wait", "-node", n.NodeName)
+			args := []string{"run", job, "-at", pastFiring, "-again", "-wait", "-node", n.NodeName}
+			if slices.Contains(hosts, n.NodeName) {
+				mustPrint(t, n, "exited with code 1", args...)
+			} else {
+				n.MustCommand(args...)
+			}
 		}
 	}
 	for _, host := range hosts {
