@@ -153,6 +153,18 @@ func TestPlanMaintenance(t *testing.T) {
 	m.follow(host, blocks...)
 }
 
+// The page shows only the commands, so the test causes the problems.
+func TestOnCall(t *testing.T) {
+	const jobs = "# /etc/yacron2.d/jobs.yaml\njobs:\n"
+	m := newHost(t, testcluster.Binary(t))
+	m.configure(block{text: jobs + `  - {name: backup, schedule: "@every 2s", command: ./dump-database}`})
+	m.follow(host, block{text: "yacron2 reload"})
+	m.follow(host, readSection(t, "troubleshooting.md", "A job has failed")...)
+
+	m.configure(block{text: jobs + "  - name: cleanup\n    schedule: '@daily'\n    timezon: UTC\n    command: 'true'\n"})
+	m.follow(host, readSection(t, "troubleshooting.md", "A configuration change has no effect")...)
+}
+
 func TestDeadline(t *testing.T) {
 	testutil.Long(t, "it waits for a deadline")
 	m := newHost(t, testcluster.Binary(t))
