@@ -12,8 +12,7 @@ import (
 // adminHelp ends the help of the commands that change members.
 const adminHelp = `
 
-Needs a token with the admin scope. On the agent's Unix socket, root and the
-agent's account can run this command without a token.`
+Needs the scope admin, which root and the agent's account have on its Unix socket.`
 
 // changeError explains why a membership change failed. It returns nil if err is nil.
 func changeError(err error) error {

@@ -20,8 +20,7 @@ firings do not run later. Retries, and the rounds of a step in a chain, wait and
 run after the pause. Current runs continue, and yacron2 run still works.
 With a data directory, a pause survives restarts.
 
--from plans a pause that begins later, always on all nodes. yacron2 status lists
-the planned pauses that begin within a week.
+-from plans a pause that begins later, always on all nodes.
 
 Each name or pattern is a pause of its own, and -label narrows each of them. A
 pause applies to all nodes, unless you set -node. Patterns and labels also cover

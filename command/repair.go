@@ -39,12 +39,9 @@ failed steps. If any job of a chain is selected, so is the chain.
 Work that has succeeded is never repeated, even if you interrupt the command and
 start it again, or if two people run it at once. Work that may have been done
 needs -lost. For crontab entries and onMissed: run-once, only the newest firing
-is repaired. For other jobs, -latest runs only the newest firing, and then
-dismisses the earlier ones. It covers a job with onMissed: run-all only if you
-name that job.
+is repaired. -latest covers a job with onMissed: run-all only if you name it.
 
-The firings of a job run in order, and stop at the first new failure. Up to 16
-jobs are repaired at a time. A plan has at most 1,000 firings for each job.
+The firings of a job run in order, and stop at the first new failure.
 
 -dismiss records instead that nobody will repair these firings, or these manual
 runs. Their problems end, and the next failure is reported as usual.

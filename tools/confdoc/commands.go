@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/command"
@@ -12,31 +13,105 @@ const commandsHead = `<!-- Written by "go generate ./tools/confdoc" from the hel
 
 # Commands and their options
 
-This page contains what ` + "`yacron2 help COMMAND`" + ` prints. [Command line](commands.md) explains how the commands
-[connect to an agent](commands.md#connect-to-an-agent), and their exit codes.
+This page contains what ` + "`yacron2 help COMMAND`" + ` prints. [Command line](commands.md) lists the commands by task, and explains how they
+[connect to an agent](commands.md#connect-to-an-agent).
+
+## Common options
+
+Each command names those of the following options that it accepts.
 `
 
-// listedCommand is a line of the overview, with the name of a command and its purpose.
-var listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+(?: [a-z]+)*)  +(\S.*)$`)
+// minSharers is the number of commands that must describe an option in the same words for it to be a common option.
+const minSharers = 3
 
-// commandsPage returns the help of each command, without the options for the connection, which all commands share.
+var (
+	// listedCommand is a line of the overview, which begins with the name of a command.
+	listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+(?: [a-z]+)*)  +\S`)
+	// optionName is the name at the beginning of an option's description.
+	optionName = regexp.MustCompile(`-[a-z-]+`)
+)
+
+// commandHelp is the help of one command, without the options for the connection.
+type commandHelp struct {
+	name, text string
+	options    []string // the description of each option
+}
+
+// commandsPage returns the common options, followed by the rest of each command's help.
 func commandsPage() (string, error) {
-	overview, err := help()
+	commands, err := commandHelps()
 	if err != nil {
 		return "", err
 	}
-	var page strings.Builder
-	page.WriteString(commandsHead)
+	common := commonOptions(commands)
+	page := commandsHead + textBlock(common)
+	for _, c := range commands {
+		page += c.section(common)
+	}
+	return page, nil
+}
+
+// commandHelps returns the help of each command, in the order of the overview.
+func commandHelps() ([]commandHelp, error) {
+	overview, err := help()
+	if err != nil {
+		return nil, err
+	}
+	var commands []commandHelp
 	for _, listed := range listedCommand.FindAllStringSubmatch(overview, -1) {
-		name, purpose := listed[1], listed[2]
-		text, err := help(strings.Fields(name)...)
+		c := commandHelp{name: listed[1]}
+		text, err := help(strings.Fields(c.name)...)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		text, _, _ = strings.Cut(text, "\nConnection:\n")
-		fmt.Fprintf(&page, "\n## `%s`\n\n%s.\n\n```text\n%s\n```\n", name, purpose, strings.TrimSpace(text))
+		text, options, found := strings.Cut(strings.TrimSpace(text), "\n\nOptions:\n\n")
+		c.text = text
+		if found {
+			c.options = strings.Split(options, "\n\n")
+		}
+		commands = append(commands, c)
 	}
-	return page.String(), nil
+	return commands, nil
+}
+
+// commonOptions returns the sorted descriptions that at least minSharers commands have.
+func commonOptions(commands []commandHelp) []string {
+	var common []string
+	sharers := map[string]int{}
+	for _, c := range commands {
+		for _, option := range c.options {
+			sharers[option]++
+			if sharers[option] == minSharers {
+				common = append(common, option)
+			}
+		}
+	}
+	slices.Sort(common)
+	return common
+}
+
+// section returns the command's part of the page, which only names the common options.
+func (c commandHelp) section(common []string) string {
+	paragraphs := []string{c.text}
+	var names []string
+	for _, option := range c.options {
+		if slices.Contains(common, option) {
+			names = append(names, "`"+optionName.FindString(option)+"`")
+		} else {
+			paragraphs = append(paragraphs, option)
+		}
+	}
+	section := "\n## `" + c.name + "`\n" + textBlock(paragraphs)
+	if len(names) > 0 {
+		section += "\n[Common options](#common-options): " + strings.Join(names, ", ") + ".\n"
+	}
+	return section
+}
+
+// textBlock returns the paragraphs as a fenced block.
+func textBlock(paragraphs []string) string {
+	return "\n```text\n" + strings.Join(paragraphs, "\n\n") + "\n```\n"
 }
 
 // help returns what "yacron2 help" prints for a command.

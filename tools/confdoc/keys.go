@@ -18,7 +18,7 @@ type part struct {
 	prefix string
 	// skip are keys whose own keys get no entries, with a text that is added to their meaning.
 	skip map[string]string
-	omit []string // keys that the intro covers
+	omit []string // keys that the intro or their parent's entry covers
 	// plain are mappings that get no entry, because the entries of their keys say everything.
 	plain []string
 }
@@ -55,11 +55,10 @@ func (w *writer) part(p part) {
 }
 
 func (w *writer) entry(name, kind, byDefault, meaning string) {
-	w.text += fmt.Sprintf("\n### `%s`\n\n%s.\n\n*Type:* %s.", name, capitalised(meaning), kind)
 	if byDefault != "" {
-		w.text += " *Default:* " + byDefault + "."
+		kind += ". Default: " + byDefault
 	}
-	w.text += "\n"
+	w.text += fmt.Sprintf("\n### `%s`\n\n*%s*\n\n%s.\n", name, kind, capitalised(meaning))
 }
 
 // capitalised makes the first letter a capital, also within a link.

@@ -23,10 +23,10 @@ var parts = []part{
 	{title: "Jobs", path: "jobs", skip: map[string]string{
 		"onFailure.report": "See [reports](#reports)",
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
-	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `forEach`, `renamedFrom`, `command`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
+	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `forEach`, `renamedFrom`, `command`, `script`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, prefix: "report.", plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
 		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](receivers.md#templates-and-variables)."},
-	{title: "web", path: "web", prefix: "web."},
+	{title: "web", path: "web", prefix: "web.", omit: []string{"tokens.value", "tokens.fromFile", "tokens.fromEnvVar"}},
 	{title: "cluster", path: "cluster", prefix: "cluster.", omit: []string{"kubernetes", "etcd", "consul"}},
 	{title: "cluster.kubernetes", path: "cluster.kubernetes", prefix: "cluster.kubernetes."},
 	{title: "cluster.etcd", path: "cluster.etcd", prefix: "cluster.etcd.", plain: []string{"tls"}},
