@@ -37,8 +37,7 @@ func newHost(t *testing.T, binary string) *machines {
 func TestPagesThatRunAsPrinted(t *testing.T) {
 	t.Parallel()
 	for _, example := range []struct{ page, first, last string }{
-		{"history.md", "Find out what happened", "What is this job, and what runs tonight?"},
-		{"history.md", "Search old output", "Search old output"},
+		{"history.md", "Find out what happened", "Search old output"},
 		{"run-by-hand.md", "Run a job with a parameter", "Run past dates"},
 		{"schedules.md", "Run a job once", "Run a job once"},
 		{"schedules.md", "Skip holidays", "Skip holidays"},
