@@ -61,33 +61,34 @@ type span struct {
 	at     int64
 }
 
-// canAppend reports whether a piece can be appended to the block. end is where the block ends, and at is where the piece
-// begins.
-func (b *block) canAppend(end, at Position, piece Piece) bool {
+// canAppend reports whether a text of a size can be appended to the block. end is where the block ends, and at is where the
+// text begins.
+func (b *block) canAppend(end, at Position, size int) bool {
 	if len(b.spans) == 0 {
 		return true
 	}
 	followsWholeLine := at == end && end.Offset == 0
-	hasRoom := len(b.text)+len(piece.Text) < blockSize && len(b.spans) < maxSpans
+	hasRoom := len(b.text)+size < blockSize && len(b.spans) < maxSpans
 	return followsWholeLine && hasRoom
 }
 
-// add appends a piece and returns its size in bytes.
-func (b *block) add(at Position, piece Piece) int {
+// add appends whole lines, or a piece of a line if partial is set. It returns the position that follows them.
+func (b *block) add(at Position, batch run.Batch, partial bool) Position {
 	if len(b.spans) == 0 {
 		b.from = at
 	}
-	stderr := piece.Stream == run.StderrName
-	if n := len(b.spans); n == 0 || b.spans[n-1].stderr != stderr || b.spans[n-1].at != piece.At {
-		b.spans = append(b.spans, span{stderr: stderr, at: piece.At})
+	stderr := batch.Stream == run.StderrName
+	if n := len(b.spans); n == 0 || b.spans[n-1].stderr != stderr || b.spans[n-1].at != batch.At {
+		b.spans = append(b.spans, span{stderr: stderr, at: batch.At})
 	}
-	b.spans[len(b.spans)-1].pieces++
-	before := len(b.text)
-	b.text = append(b.text, piece.Text...)
-	if !piece.Partial {
-		b.text = append(b.text, '\n')
+	pieces := 1 + uint64(bytes.Count(batch.Text, []byte{'\n'})) //nolint:gosec // a count
+	b.spans[len(b.spans)-1].pieces += pieces
+	b.text = append(b.text, batch.Text...)
+	if partial {
+		return Position{at.Line, at.Offset + uint64(len(batch.Text))}
 	}
-	return len(b.text) - before
+	b.text = append(b.text, '\n')
+	return Position{Line: at.Line + pieces}
 }
 
 // reset empties the block and keeps its buffers.

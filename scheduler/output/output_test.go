@@ -52,7 +52,7 @@ func runID(n int) string { return fmt.Sprintf("019b78000000%020x", n) }
 // record adds the lines with the numbers from first to last, in blocks of every lines.
 func record(w *Writer, first, last, every int) {
 	for n := first; n <= last; n++ {
-		w.Record(uint64(n), run.Line{Stream: run.StdoutName, Text: fmt.Sprint("line ", n), At: int64(n)}, false)
+		w.Record(uint64(n), run.Batch{Stream: run.StdoutName, Text: fmt.Append(nil, "line ", n), At: int64(n)}, false)
 		if (n+1)%every == 0 {
 			w.flushIdle()
 		}
@@ -134,6 +134,31 @@ func gunzip(t *testing.T, path string) (text string, size int) {
 	return string(plain), len(data)
 }
 
+// The stored output does not depend on how many lines are read at once.
+func TestBatchesAreStoredLikeSingleLines(t *testing.T) {
+	var limit int64
+	s, n := open(t, t.TempDir(), 0), 0
+	s.cfg.Limit = func() int64 { return limit }
+	rapid.Check(t, func(t *rapid.T) {
+		limit, n = rapid.SampledFrom([]int64{1000, 100_000, 1 << 30}).Draw(t, "limit"), n+2
+		sizes := rapid.SampledFrom([]int{0, 1, 10, 41, int(min(limit/10, 12_000))})
+		single, batched, number := s.Create("job", runID(n)), s.Create("job", runID(n+1)), uint64(0)
+		for _, batch := range rapid.SliceOfN(rapid.SliceOfN(sizes, 1, 12), 1, 4).Draw(t, "batches") {
+			var lines [][]byte
+			for i, size := range batch {
+				lines = append(lines, bytes.Repeat([]byte("€"), size))
+				single.Record(number+uint64(i), run.Batch{Text: lines[i]}, false)
+			}
+			batched.Record(number, run.Batch{Text: bytes.Join(lines, []byte("\n"))}, false)
+			number += uint64(len(lines))
+		}
+		single.Finish(true)
+		batched.Finish(true)
+		require.Equal(t, single.end, batched.end, "end of the output")
+		require.Equal(t, s.text(t, runID(n)), s.text(t, runID(n+1)), "stored output")
+	})
+}
+
 // Whatever a run prints, and wherever agents change, the store has both ends of it and keeps the limit.
 func TestKeepsBothEnds(t *testing.T) {
 	var limit int64
@@ -149,7 +174,7 @@ func TestKeepsBothEnds(t *testing.T) {
 				Stream: rapid.SampledFrom([]string{run.StdoutName, run.StderrName}).Draw(t, "stream"),
 				Text:   strings.Repeat(unit, int(min(size, limit/2))), At: rapid.Int64Range(0, 2).Draw(t, "at"),
 			}
-			w.Record(uint64(i), lines[i], false)
+			w.Record(uint64(i), run.Batch{Stream: lines[i].Stream, Text: []byte(lines[i].Text), At: lines[i].At}, false)
 			total += int64(len(lines[i].Text)) + 1
 			switch rapid.IntRange(0, 9).Draw(t, "event") {
 			case 0:
@@ -380,8 +405,8 @@ func TestListAndRemove(t *testing.T) {
 // Reading ends, and stays within the size of a page, whatever the file has.
 func FuzzRead(f *testing.F) {
 	var b block
-	b.add(Position{}, Piece{Line: run.Line{Text: "one"}})
-	b.add(Position{Line: 1}, Piece{run.Line{Stream: run.StderrName, Text: "two", At: 5}, true})
+	b.add(Position{}, run.Batch{Text: []byte("one")}, false)
+	b.add(Position{Line: 1}, run.Batch{Stream: run.StderrName, Text: []byte("two"), At: 5}, true)
 	f.Add(bytes.Repeat(b.encode(runID(1)), 2), int64(0))
 	f.Add(b.encode(runID(1))[:70], int64(-1))
 	f.Fuzz(func(t *testing.T, data []byte, hint int64) {

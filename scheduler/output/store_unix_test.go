@@ -21,7 +21,7 @@ func TestOutputIsPrivate(t *testing.T) {
 		defer w.Finish(true)
 		for minute := range 2 {
 			at := start.Add(time.Duration(minute) * time.Minute)
-			w.Record(uint64(minute), run.Line{Text: "secret", At: at.UnixMilli()}, false)
+			w.Record(uint64(minute), run.Batch{Text: []byte("secret"), At: at.UnixMilli()}, false)
 			w.flushIdle()
 		}
 	}

@@ -18,7 +18,7 @@ func TestExpireTrimsFilesThatStillGrow(t *testing.T) {
 	minute := func(n int) time.Time { return startOf(runID(0)).Add(time.Duration(n) * time.Minute) }
 	long := s.Create("job", runID(9))
 	for n := range 4 {
-		line := run.Line{Text: fmt.Sprint("line ", n), At: minute(n).UnixMilli()}
+		line := run.Batch{Text: fmt.Append(nil, "line ", n), At: minute(n).UnixMilli()}
 		long.Record(uint64(n), line, false)
 		long.flushIdle()
 		short := s.Create("job", runID(n))

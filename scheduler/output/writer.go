@@ -1,6 +1,7 @@
 package output
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"slices"
@@ -105,7 +106,7 @@ func (w *Writer) Replay(take func(run.Line)) {
 }
 
 // Record implements run.Recorder.
-func (w *Writer) Record(number uint64, line run.Line, partial bool) {
+func (w *Writer) Record(number uint64, batch run.Batch, partial bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
@@ -114,46 +115,72 @@ func (w *Writer) Record(number uint64, line run.Line, partial bool) {
 	if len(w.parts) == 0 {
 		w.parts = make([]part, 1)
 	}
-	// A long line is split into pieces that each fit into one part.
-	partSize := w.limit / 2 / tailParts
-	longest := int(min(run.RecordedPiece, max(partSize-1, utf8.UTFMax)))
-	for len(line.Text) > longest {
-		cut := longest
-		for cut > 1 && !utf8.RuneStart(line.Text[cut]) {
-			cut--
+	for rest := batch.Text; ; number = w.end.Line {
+		end := w.nextCut(rest)
+		batch.Text, rest = rest[:end], rest[end:]
+		if len(rest) == 0 {
+			w.add(number, batch, partial)
+			break
 		}
-		w.add(number, Piece{run.Line{Stream: line.Stream, Text: line.Text[:cut], At: line.At}, true})
-		line.Text = line.Text[cut:]
+		var endsLine bool
+		rest, endsLine = bytes.CutPrefix(rest, []byte{'\n'})
+		w.add(number, batch, !endsLine)
 	}
-	w.add(number, Piece{line, partial})
 	if !w.queued {
 		w.queued = true
 		w.store.flushSoon(w)
 	}
 }
 
-// add appends a piece of a line. To stay within the limit, it removes the oldest parts, but never the first part.
-func (w *Writer) add(number uint64, piece Piece) {
+// nextCut returns how many bytes of a text to add at once: as many lines as fit into the current block and part, but at
+// least one line. A long line is instead split into pieces that each fit into one part.
+func (w *Writer) nextCut(text []byte) int {
+	longest := int(min(run.RecordedPiece, max(w.limit/2/tailParts-1, utf8.UTFMax)))
+	fits := int(max(0, min(w.room()-1, int64(min(longest, blockSize-1-len(w.block.text))))))
+	if len(text) <= fits {
+		return len(text)
+	}
+	if end := bytes.LastIndexByte(text[:fits+1], '\n'); end >= 0 {
+		return end
+	}
+	if line, _, _ := bytes.Cut(text, []byte{'\n'}); len(line) <= longest {
+		return len(line)
+	}
+	end := longest
+	for end > 1 && !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return end
+}
+
+// room returns how many more bytes fit into the last part.
+func (w *Writer) room() int64 {
+	size := w.limit / 2
+	if w.last().number > 0 {
+		size /= tailParts
+	}
+	return size - w.last().text
+}
+
+// add appends whole lines or a piece of a line. To stay within the limit, it removes the oldest parts, but never the first part.
+func (w *Writer) add(number uint64, batch run.Batch, partial bool) {
 	at := w.end
-	room := w.limit / 2
 	if at.Line != number {
 		at = Position{Line: number}
 	}
-	if w.last().number > 0 {
-		room /= tailParts
-	}
-	if w.last().text+int64(len(piece.Text)) >= room {
+	if int64(len(batch.Text)) >= w.room() {
 		w.finishPart()
 		if w.last().text > 0 { // A part that is empty because all its writes failed is reused.
 			w.parts = append(w.parts, part{number: w.last().number + 1})
 		}
-	} else if !w.block.canAppend(w.end, at, piece) {
+	} else if !w.block.canAppend(w.end, at, len(batch.Text)) {
 		w.flush()
 	}
-	size := int64(w.block.add(at, piece))
+	before := len(w.block.text)
+	w.end = w.block.add(at, batch, partial)
+	size := int64(len(w.block.text) - before)
 	w.last().text += size
 	w.text += size
-	w.end = at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
 		oldest := w.paths().part(w.parts[1].number)
 		_ = w.store.write(func() error { return w.store.remove(oldest) }) // On failure, the part is removed later with the run.
@@ -242,15 +269,14 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 	var end Position
 	for b := range new(decoder).blocks(f, id, Cursor{}) {
 		for at, piece := range b.pieces {
-			if !merged.canAppend(end, at, piece) {
+			if !merged.canAppend(end, at, len(piece.Text)) {
 				if err := s.append(to, merged.encode(id)); err != nil {
 					return 0, err
 				}
 				blocks++
 				merged.reset()
 			}
-			merged.add(at, piece)
-			end = at.After(piece)
+			end = merged.add(at, run.Batch{Stream: piece.Stream, Text: []byte(piece.Text), At: piece.At}, piece.Partial)
 		}
 	}
 	if len(merged.spans) == 0 {

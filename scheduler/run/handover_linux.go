@@ -59,7 +59,7 @@ func (p *Process) Detach() *Handover {
 	}
 	p.log.mu.Lock()
 	defer p.log.mu.Unlock()
-	h.Log, h.Lines = slices.Clone(p.log.queue.lines()), p.log.next
+	h.Log, h.Lines = p.log.queue.all(), p.log.next
 	return h
 }
 
@@ -95,9 +95,9 @@ func (s *stream) detach() *handedStream {
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
 	r := &s.retained
-	h.Head, h.Discarded, h.Open, h.TooLong = string(slices.Concat(r.head...)), r.discarded, r.open, s.tooLong
-	for _, line := range r.tail.lines() {
-		h.Tail = append(h.Tail, line.text)
+	h.Head, h.Discarded, h.Open, h.TooLong = string(slices.Concat(r.head...)), r.discarded(), r.open, s.tooLong
+	for _, line := range r.tail.all() {
+		h.Tail = append(h.Tail, line.Text)
 	}
 	return h
 }
@@ -105,16 +105,16 @@ func (s *stream) detach() *handedStream {
 // restore continues from the state of a detached stream.
 func (s *stream) restore(h *handedStream) {
 	r := &s.retained
-	for line := range strings.Lines(h.Head) {
-		r.add(retainedLine{text: strings.TrimSuffix(line, "\n")}, true)
+	if head, ok := strings.CutSuffix(h.Head, "\n"); ok {
+		r.add([]byte(head), true)
 	}
 	if h.Discarded > 0 { // The dropped lines lie between the two parts.
 		r.headLines = 0
 	}
 	for _, line := range h.Tail {
-		r.add(retainedLine{text: line}, true)
+		r.add([]byte(line), true)
 	}
-	r.discarded += h.Discarded
+	r.tail.dropped += h.Discarded
 	r.open, s.pending, s.skipping, s.tooLong = h.Open, h.Pending, h.Skipping, h.TooLong
 	s.readAt = time.Now().UnixMilli()
 	if len(h.Held) > 0 {
@@ -227,7 +227,7 @@ func Resume(spec Spec, h *Handover) *Process {
 	if h.replay { // last, because it takes time in which the process may end
 		spec.Recorder.Replay(func(line Line) {
 			if s := p.streams[slices.Index(streamNames[:], line.Stream)]; s != nil {
-				s.retained.add(retainedLine{text: line.Text}, true)
+				s.retained.add([]byte(line.Text), true)
 			}
 		})
 	}

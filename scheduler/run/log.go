@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"sync"
-	"unsafe"
 )
 
 const (
@@ -32,21 +30,20 @@ var ErrSubscriptionClosed = errors.New("subscription closed")
 // may be kept when the Process is gone. All methods are safe for concurrent use.
 type Log struct {
 	mu     sync.Mutex
-	queue  lineQueue[Line]
+	queue  lineQueue
 	next   uint64 // number of the next line; the queue ends before it
 	wake   chan struct{}
 	ended  bool
 	follow int // open subscriptions
 }
 
-func newLog() *Log { return &Log{queue: lineQueue[Line]{maxLines: LogLines, maxBytes: logBytes}} }
+func newLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
 
 // Last returns the last n lines, at most LogLines.
 func (l *Log) Last(n int) []Line {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	lines := l.queue.lines()
-	return slices.Clone(lines[len(lines)-max(0, min(n, LogLines, len(lines))):])
+	return l.queue.lines(min(n, LogLines), LogLines)
 }
 
 // Lines returns how many lines the run has had. l may be nil.
@@ -63,13 +60,23 @@ func (l *Log) Lines() uint64 {
 func (l *Log) Size() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.queue.bytes + cap(l.queue.buf)*int(unsafe.Sizeof(Line{}))
+	return l.queue.memory()
 }
 
 // push adds a line; l.mu is held by the caller, which calls signal afterwards.
 func (l *Log) push(line Line) {
-	l.queue.push(line)
+	l.queue.push([]byte(line.Text), span{stderr: line.Stream == StderrName, at: line.At, shortened: line.Shortened})
 	l.next++
+}
+
+// pushBatch is like push, but adds several lines.
+func (l *Log) pushBatch(b Batch) {
+	l.next += uint64(l.queue.push(b.Text, span{stderr: b.Stream == StderrName, at: b.At})) //nolint:gosec // a count of lines
+}
+
+// oldest returns the number of the oldest line that the log holds; l.mu is held by the caller.
+func (l *Log) oldest() uint64 {
+	return l.next - uint64(l.queue.trim()) //nolint:gosec // a count of lines
 }
 
 // signal wakes subscriptions that wait for lines; l.mu is held by the caller.
@@ -95,7 +102,6 @@ func (l *Log) trim() {
 		return
 	}
 	l.queue.maxLines = LogLines
-	l.queue.trim()
 	if l.ended {
 		l.queue.compact()
 	}
@@ -114,9 +120,10 @@ type Subscription struct {
 func (l *Log) Subscribe() *Subscription {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	cursor := l.next - min(l.next-l.oldest(), LogLines)
 	l.follow++
 	l.queue.maxLines = followedLines
-	return &Subscription{log: l, cursor: l.next - uint64(min(len(l.queue.lines()), LogLines))}
+	return &Subscription{log: l, cursor: cursor}
 }
 
 // SubscribeAfter resumes where another subscription to the same log was: after its
@@ -161,8 +168,7 @@ func (s *Subscription) take() (lines []Line, lost int, wake <-chan struct{}, err
 	if s.closed {
 		return nil, 0, nil, ErrSubscriptionClosed
 	}
-	oldest := l.next - uint64(len(l.queue.lines()))
-	if s.cursor < oldest {
+	if oldest := l.oldest(); s.cursor < oldest {
 		lost = int(oldest - s.cursor) //nolint:gosec // a count of lines
 		s.cursor = oldest
 	}
@@ -175,7 +181,7 @@ func (s *Subscription) take() (lines []Line, lost int, wake <-chan struct{}, err
 		}
 		return nil, 0, l.wake, nil
 	}
-	lines = slices.Clone(l.queue.lines()[s.cursor-oldest : min(s.cursor+nextLines, l.next)-oldest])
+	lines = l.queue.lines(int(l.next-s.cursor), nextLines) //nolint:gosec // a count of lines
 	s.cursor += uint64(len(lines))
 	return lines, lost, nil, nil
 }

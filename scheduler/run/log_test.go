@@ -143,13 +143,13 @@ func TestLogShrinksWithoutFollowers(t *testing.T) {
 	l.pushTest(numbered(0, 5000)...)
 	s.Close()
 	s.Close()
-	if len(l.queue.lines()) != 5000 {
-		t.Errorf("%d lines for the other follower", len(l.queue.lines()))
+	if len(l.queue.all()) != 5000 {
+		t.Errorf("%d lines for the other follower", len(l.queue.all()))
 	}
 	l.end()
 	other.Close()
-	if len(l.queue.lines()) != LogLines || l.Size() > LogLines*(int(reflect.TypeFor[Line]().Size())+16) {
-		t.Errorf("%d lines in %d bytes", len(l.queue.lines()), l.Size())
+	if len(l.queue.all()) != LogLines || l.Size() > LogLines*(int(reflect.TypeFor[Line]().Size())+16) {
+		t.Errorf("%d lines in %d bytes", len(l.queue.all()), l.Size())
 	}
 	if lines := l.Last(LogLines); lines[0].Text != "line 4000" {
 		t.Errorf("first line %v", lines[0])

@@ -28,7 +28,7 @@ var forwarding struct {
 // takeLong handles the start of a chunk if it belongs to a long line, and returns the rest. Other lines of
 // the chunk cannot be long, because a chunk is shorter than longLine.
 func (s *stream) takeLong(chunk []byte) []byte {
-	part, rest, terminated := bytes.Cut(chunk, []byte{'\n'})
+	part, rest, terminated := bytes.Cut(chunk, newline)
 	length := len(s.pending) + len(part)
 	if s.spool != nil {
 		length += s.spool.taken
@@ -64,7 +64,7 @@ func (s *stream) endLong(terminated bool) {
 	retained, logged := s.retainedOfLong(), s.spool.ends(loggedEnd)
 	s.log.mu.Lock()
 	if s.retains() {
-		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
+		s.retained.addLong(retained, s.spool.size()-len(retained), terminated)
 		s.recordLong()
 		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt, Shortened: true})
 		s.log.signal()
@@ -94,17 +94,17 @@ func (s *stream) endLong(terminated bool) {
 }
 
 // retainedOfLong returns the text to retain of the spooled line.
-func (s *stream) retainedOfLong() string {
+func (s *stream) retainedOfLong() []byte {
 	s.log.mu.Lock()
 	keepsWhole := s.retained.keepsWhole(s.spool.size())
 	s.log.mu.Unlock()
 	if keepsWhole {
 		line := make([]byte, s.spool.size())
 		if s.spool.read(line, 0) == nil {
-			return string(line)
+			return line
 		}
 	}
-	return s.spool.ends(retainedEnd)
+	return []byte(s.spool.ends(retainedEnd))
 }
 
 // recordLong passes the spooled line to the Recorder, in pieces of whole characters; log.mu is held.
@@ -126,7 +126,7 @@ func (s *stream) recordLong() {
 			}
 			piece = piece[:end]
 		}
-		s.record.Record(s.log.next, Line{Stream: s.name, Text: string(piece), At: s.readAt}, partial)
+		s.record.Record(s.log.next, Batch{Stream: s.name, Text: piece, At: s.readAt}, partial)
 		at += len(piece)
 	}
 }

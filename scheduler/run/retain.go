@@ -1,6 +1,7 @@
 package run
 
 import (
+	"bytes"
 	"fmt"
 	"iter"
 	"math"
@@ -17,21 +18,12 @@ const (
 	pieceBytes = 256 << 10
 )
 
-// retainedLine is a line without its newline.
-type retainedLine struct {
-	text    string
-	omitted int // bytes of a long line that text lacks
-}
-
-func (l retainedLine) length() int { return len(l.text) + l.omitted }
-
 // retention keeps the beginning and the end of a stream.
 type retention struct {
 	headLines int      // still to be kept at the beginning
 	headBytes int      // still to be kept at the beginning; the last line may exceed it
 	head      [][]byte // in pieces of whole lines
-	tail      lineQueue[retainedLine]
-	discarded int
+	tail      lineQueue
 	open      bool // the last line had no newline
 	whole     bool // the beginning keeps long lines whole
 }
@@ -42,7 +34,7 @@ func newRetention(saveLimit, saveBytes int) retention {
 	r := retention{
 		headLines: head,
 		headBytes: defaultSaveBytes / 2,
-		tail:      lineQueue[retainedLine]{maxLines: saveLimit - head, maxBytes: defaultSaveBytes / 2},
+		tail:      lineQueue{maxLines: saveLimit - head, maxBytes: defaultSaveBytes / 2},
 	}
 	if saveBytes > 0 {
 		// The beginning needs no limit of lines, because it takes no memory per line.
@@ -57,23 +49,36 @@ func (r *retention) keepsWhole(size int) bool {
 	return r.whole && r.headLines > 0 && size <= r.headBytes
 }
 
-// add takes a line; terminated says whether it had a newline.
-func (r *retention) add(line retainedLine, terminated bool) {
+// add takes one or more lines, which text has without the last newline. terminated says whether there was such a newline.
+func (r *retention) add(text []byte, terminated bool) { r.addLong(text, 0, terminated) }
+
+// addLong is like add. omitted is the number of bytes that text lacks if it is a single long line.
+func (r *retention) addLong(text []byte, omitted int, terminated bool) {
 	r.open = !terminated
 	if r.tail.maxLines <= 0 {
-		r.discarded++
+		r.tail.dropped += 1 + bytes.Count(text, newline)
 		return
 	}
-	if r.headLines > 0 && r.headBytes > 0 {
+	for r.headLines > 0 && r.headBytes > 0 {
+		line, rest, more := bytes.Cut(text, newline)
 		r.headLines--
-		r.headBytes -= line.length() + 1
-		r.addToHead(line.text)
-		return
+		r.headBytes -= len(line) + omitted + 1
+		r.addToHead(line)
+		if !more {
+			return
+		}
+		text = rest
 	}
-	r.discarded += r.tail.push(line)
+	r.tail.push(text, span{omitted: omitted})
 }
 
-func (r *retention) addToHead(text string) {
+// discarded returns the number of lines between the beginning and the end.
+func (r *retention) discarded() int {
+	r.tail.trim()
+	return r.tail.dropped
+}
+
+func (r *retention) addToHead(text []byte) {
 	if len(r.head) == 0 {
 		r.head = [][]byte{nil}
 	} else if len(r.head[len(r.head)-1])+len(text) >= pieceBytes {
@@ -85,29 +90,24 @@ func (r *retention) addToHead(text string) {
 
 // text joins what was retained.
 func (r *retention) text() string {
-	tail := r.tail.lines()
+	discarded := r.discarded()
+	tail := r.tail.text.Bytes()
 	if len(r.head) == 0 && len(tail) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	size := 64
+	size := 64 + len(tail)
 	for _, piece := range r.head {
 		size += len(piece)
-	}
-	for _, line := range tail {
-		size += len(line.text) + 1
 	}
 	b.Grow(size)
 	for _, piece := range r.head {
 		b.Write(piece)
 	}
-	if r.discarded > 0 {
-		fmt.Fprintf(&b, "[... %d lines dropped ...]\n", r.discarded)
+	if discarded > 0 {
+		fmt.Fprintf(&b, "[... %d lines dropped ...]\n", discarded)
 	}
-	for _, line := range tail {
-		b.WriteString(line.text)
-		b.WriteByte('\n')
-	}
+	b.Write(tail)
 	if r.open {
 		return strings.TrimSuffix(b.String(), "\n")
 	}
@@ -123,7 +123,7 @@ func Retain(lines iter.Seq[Line], saveLimit, saveBytes int) *Result {
 		if line.Stream == StderrName {
 			to = &stderr
 		}
-		to.add(retainedLine{text: line.Text}, true)
+		to.add([]byte(line.Text), true)
 	}
 	stream := func(text string) Stream { return Stream{Captured: text != "", Text: text} }
 	return &Result{Stdout: stream(stdout.text()), Stderr: stream(stderr.text())}

@@ -13,9 +13,9 @@ import (
 func retained(limit int, lines []string, open bool) Stream {
 	r := newRetention(limit, 0)
 	for i, line := range lines {
-		r.add(retainedLine{text: line}, !open || i < len(lines)-1)
+		r.add([]byte(line), !open || i < len(lines)-1)
 	}
-	return Stream{Captured: true, Text: r.text(), Discarded: r.discarded}
+	return Stream{Captured: true, Text: r.text(), Discarded: r.discarded()}
 }
 
 func TestRetention(t *testing.T) {
@@ -78,8 +78,9 @@ func TestRetentionBoundsBytes(t *testing.T) {
 	line := strings.Repeat("x", overflowBytes-1)
 	const lines = 100
 	for range lines {
-		r.add(retainedLine{text: line}, true)
+		r.add([]byte(line), true)
 	}
+	r.tail.trim()
 	if n := len(slices.Concat(r.head...)) + r.tail.bytes; n > retainedBytes {
 		t.Errorf("%d bytes held, the limit is %d", n, retainedBytes)
 	}
@@ -87,15 +88,15 @@ func TestRetentionBoundsBytes(t *testing.T) {
 	if len(text) > retainedBytes+100 {
 		t.Errorf("%d bytes retained, the limit is %d", len(text), retainedBytes)
 	}
-	if kept := strings.Count(text, "\n") - 1; kept+r.discarded != lines || kept < 10 {
-		t.Errorf("%d lines kept and %d dropped of %d", kept, r.discarded, lines)
+	if kept := strings.Count(text, "\n") - 1; kept+r.discarded() != lines || kept < 10 {
+		t.Errorf("%d lines kept and %d dropped of %d", kept, r.discarded(), lines)
 	}
 }
 
 func TestRetentionKeepsOneLineOfAnyLength(t *testing.T) {
 	r := newRetention(10, 0)
 	line := strings.Repeat("x", defaultSaveBytes)
-	r.add(retainedLine{text: line}, true)
+	r.add([]byte(line), true)
 	if text := r.text(); text != line+"\n" {
 		t.Errorf("%d bytes retained of a line of %d", len(text), len(line))
 	}
@@ -119,7 +120,7 @@ func TestOutputWithinSaveBytesIsRetainedWhole(t *testing.T) {
 func TestEmptyLinesCountTowardsSaveBytes(t *testing.T) {
 	r := newRetention(4, 100)
 	for range 1000 {
-		r.add(retainedLine{}, true)
+		r.add(nil, true)
 	}
 	assert.Equal(t, strings.Repeat("\n", 100)+"[... 898 lines dropped ...]\n\n\n", r.text())
 }

@@ -76,10 +76,10 @@ const RecordedPiece = 32 << 10
 
 // Recorder stores the whole output of a run.
 type Recorder interface {
-	// Record stores a line of output. Lines are numbered from 0. If partial is set, line is only a piece of a long
-	// line, and more pieces follow. Calls are made in order and never concurrently. Processing of the run's output
-	// blocks until each call returns.
-	Record(number uint64, line Line, partial bool)
+	// Record stores lines of output. number is that of the first line, counting from 0. If partial is set, the batch is only
+	// a piece of one long line, and more pieces follow. Calls are made in order and never concurrently. Processing of the
+	// run's output blocks until each call returns.
+	Record(number uint64, batch Batch, partial bool)
 	// Last returns some of the last lines that it has, and the number of all. An adopted run continues after them.
 	Last() (lines []Line, count uint64)
 	// Replay passes on all lines that it has, and of a long one only the end.
@@ -135,7 +135,12 @@ type Line struct {
 	Shortened bool `json:"c,omitempty"`
 }
 
-func (l Line) length() int { return len(l.Text) }
+// Batch is one or more captured lines that were read together.
+type Batch struct {
+	Stream string // as in Line
+	Text   []byte // without the last newline; valid UTF-8. The buffer is reused, so a receiver must not keep it
+	At     int64  // as in Line
+}
 
 // Result describes how a run ended.
 type Result struct {

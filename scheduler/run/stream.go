@@ -166,7 +166,7 @@ func (s *stream) feed(out, b []byte) []byte {
 		}
 		if !s.skipping && s.max > 0 && len(s.pending)+len(part) > s.max {
 			s.hold(part[:max(0, s.max-len(s.pending))])
-			out = s.line(out, wholeRunes(s.pending), true)
+			out = s.lines(out, wholeRunes(s.pending), true)
 			s.skipRest()
 		}
 		switch {
@@ -179,17 +179,27 @@ func (s *stream) feed(out, b []byte) []byte {
 			s.skipping = false
 		case len(s.pending) > 0:
 			s.hold(part)
-			out = s.line(out, s.pending, true)
+			out = s.lines(out, s.pending, true)
 			if cap(s.pending) > keepPending {
 				s.pending = nil
 			}
 			s.pending = s.pending[:0]
 		default:
-			out = s.line(out, part, true)
+			end = s.endOfLines(b)
+			out = s.lines(out, b[:end], true)
 		}
 		b = b[end+1:]
 	}
 	return out
+}
+
+// endOfLines returns the offset of the last newline before which no line of b can be too long. The first line of b must be
+// complete and within the limit.
+func (s *stream) endOfLines(b []byte) int {
+	if s.max > 0 && s.max < len(b) {
+		b = b[:s.max+1]
+	}
+	return bytes.LastIndexByte(b, '\n')
 }
 
 // hold adds to the unfinished line. The buffer doubles, up to the line limit. append grows in smaller
@@ -205,23 +215,28 @@ func (s *stream) hold(part []byte) {
 	s.pending = append(s.pending, part...)
 }
 
-// line records one complete line; log.mu is held.
-func (s *stream) line(out, text []byte, terminated bool) []byte {
+// lines records one or more complete lines, which text has without the last newline. log.mu is held.
+func (s *stream) lines(out, text []byte, terminated bool) []byte {
 	text = validText(text)
 	if s.retains() {
-		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
-		s.retained.add(retainedLine{text: line.Text}, terminated)
+		batch := Batch{Stream: s.name, Text: text, At: s.readAt}
+		s.retained.add(text, terminated)
 		if s.record != nil {
-			s.record.Record(s.log.next, line, false)
+			s.record.Record(s.log.next, batch, false)
 		}
-		s.log.push(line)
+		s.log.pushBatch(batch)
 	}
 	if !s.forwards() {
 		return out
 	}
-	out = append(append(out, s.prefix...), text...)
-	// Always end the line: the next one in the shared output may belong to another run.
-	return append(out, '\n')
+	// Always end the last line: the next one in the shared output may belong to another run.
+	if len(s.prefix) == 0 {
+		return append(append(out, text...), '\n')
+	}
+	for line := range bytes.SplitSeq(text, newline) {
+		out = append(append(append(out, s.prefix...), line...), '\n')
+	}
+	return out
 }
 
 // retains reports whether new lines are kept; log.mu is held.
@@ -281,7 +296,7 @@ func (s *stream) finish() {
 	if len(s.pending) > 0 {
 		out := emission.Get().(*[]byte)
 		s.log.mu.Lock()
-		*out = s.line((*out)[:0], s.pending, false)
+		*out = s.lines((*out)[:0], s.pending, false)
 		s.log.signal()
 		s.log.mu.Unlock()
 		s.pending = nil
@@ -334,7 +349,7 @@ func (s *stream) result() (Stream, []string) {
 		notes = append(notes, s.name+": not all lines were forwarded, because the agent's output was blocked")
 	}
 	text := s.retained.text()
-	discarded := s.retained.discarded
+	discarded := s.retained.discarded()
 	s.retained = retention{}
 	return Stream{Captured: s.captured, Text: text, Discarded: discarded}, notes
 }
