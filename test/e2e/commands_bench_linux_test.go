@@ -178,13 +178,17 @@ func (a largeAgent) measureWithGoal(b *testing.B, name string, goal time.Duratio
 	if len(a.jobs) != usualJobs {
 		goal = 0
 	}
-	b.Run(name, func(b *testing.B) {
-		var times []time.Duration
-		for b.Loop() {
-			began := time.Now()
-			action()
-			times = append(times, time.Since(began))
-		}
-		testcluster.Report(b, times, goal)
-	})
+	b.Run(name, func(b *testing.B) { measureAction(b, goal, action) })
+}
+
+// measureAction repeats an action, reports its times, and returns their median.
+func measureAction(b *testing.B, goal time.Duration, action func()) time.Duration {
+	var times []time.Duration
+	for b.Loop() {
+		began := time.Now()
+		action()
+		times = append(times, time.Since(began))
+	}
+	testcluster.Report(b, times, goal)
+	return times[len(times)/2] // Report has sorted them.
 }
