@@ -15,6 +15,7 @@ import (
 
 func TestResultOfARun(t *testing.T) {
 	const succeeded, complained = "success, took", "wrote to standard error"
+	t.Chdir(t.TempDir())
 	for keys, want := range map[string]string{
 		`command: "echo warning >&2"`:                                     succeeded,
 		`command: "echo a >&2 | cat"`:                                     succeeded,
@@ -41,6 +42,15 @@ func TestResultOfARun(t *testing.T) {
 		`command: "yes | head -n 1 && exit 3; : | :"`: "exited with code 3",
 		`command: "(exit 22) | head; : | :"`:          succeeded,
 		`command: "echo a | grep b; exit 0"`:          "exited with code 1",
+
+		// A grep that filters into a file is an ordinary part.
+		`command: "(echo a; exit 22) | grep -v b >dump"`:      "exited with code 22",
+		`command: "(echo a; exit 22) | grep a 1>>dump 2>&1"`:  "exited with code 22",
+		`command: "(echo a; exit 22) | grep a >/dev/null"`:    succeeded,
+		`command: "(echo a; exit 22) | grep a 2>errors"`:      succeeded,
+		`command: "yes | grep -iq y >>log && exit 3; exit 4"`: "exited with code 3",
+		`command: "yes | grep -m1 y >first"`:                  succeeded,
+		`command: "yes | head -n 1 >first"`:                   succeeded,
 
 		// The script or the job has made its own choice.
 		`command: "set +e; (exit 22) | cat; exit 3"`:                           "exited with code 3",

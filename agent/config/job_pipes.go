@@ -24,10 +24,9 @@ var (
 	// setsPipefail and setsErrExit match a simple command such as "set -euo pipefail".
 	setsPipefail = lazyregexp.New(`^(?:command )?set .*-[a-zA-Z]*o pipefail\b`)
 	setsErrExit  = lazyregexp.New(`^(?:command )?set (?:.* )?-[a-zA-Z]*(?:e|o errexit)`)
+	// stopsAtAMatch matches the options -q and -m of grep, and their long forms.
+	stopsAtAMatch = lazyregexp.New(`^-(?:[a-zA-Z]*[qm]|-quiet|-silent|-max-count)`)
 )
-
-// earlyReaders are the programs that may exit before they have read all their input. egrep and fgrep are old names of grep.
-var earlyReaders = []string{"grep", "egrep", "fgrep", "head"}
 
 // shellOptions gives -e and pipefail to a command line, or a script without a #! line, for the default shell or bash.
 // Other commands run as written.
@@ -86,7 +85,7 @@ func pipeOptions(line string) (o jobspec.ShellOptions, err error) {
 	}
 	insertions := make(map[uint]string) // by offset
 	for lastPipe, start := range pipelinesOf(script) {
-		if call, ok := lastPipe.Y.Cmd.(*syntax.CallExpr); ok && len(call.Args) > 0 && slices.Contains(earlyReaders, path.Base(wordsOf(line, call)[0])) {
+		if isEarlyReader(line, lastPipe.Y) {
 			insertions[start], insertions[lastPipe.OpPos.Offset()] = before, after
 		} else {
 			o.Pipefail, o.NeedsPipefail = true, true
@@ -97,6 +96,31 @@ func pipeOptions(line string) (o jobspec.ShellOptions, err error) {
 		o.Line = line
 	}
 	return o, nil
+}
+
+// isEarlyReader reports whether the last part of a pipeline is head or grep, which may exit before it has read all its input.
+// A grep that filters its whole input into a file does not count, because a failed writer leaves that file incomplete.
+func isEarlyReader(line string, last *syntax.Stmt) bool {
+	call, ok := last.Cmd.(*syntax.CallExpr)
+	if !ok || len(call.Args) == 0 {
+		return false
+	}
+	words := wordsOf(line, call)
+	switch path.Base(words[0]) {
+	case "head":
+		return true
+	case "grep", "egrep", "fgrep":
+		return !writesToFile(line, last) || slices.ContainsFunc(words, stopsAtAMatch().MatchString)
+	}
+	return false
+}
+
+// writesToFile reports whether a command redirects its standard output to a file, as opposed to a device such as /dev/null.
+func writesToFile(line string, command *syntax.Stmt) bool {
+	return slices.ContainsFunc(command.Redirs, func(r *syntax.Redirect) bool {
+		isStdout := (r.Op == syntax.RdrOut || r.Op == syntax.AppOut) && (r.N == nil || r.N.Value == "1")
+		return isStdout && !strings.HasPrefix(textOf(line, r.Word), "/dev/")
+	})
 }
 
 // pipelinesOf maps the last | of each pipeline to the offset at which its first part begins.
@@ -128,7 +152,11 @@ func pipelinesOf(script *syntax.File) map[*syntax.BinaryCmd]uint {
 // wordsOf returns the program and the arguments of a simple command, without the quotes around them.
 func wordsOf(line string, call *syntax.CallExpr) (words []string) {
 	for _, w := range call.Args {
-		words = append(words, strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'\`))
+		words = append(words, textOf(line, w))
 	}
 	return words
+}
+
+func textOf(line string, w *syntax.Word) string {
+	return strings.Trim(line[w.Pos().Offset():w.End().Offset()], `"'\`)
 }
