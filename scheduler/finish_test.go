@@ -61,6 +61,7 @@ func TestCauseOfRecordedRuns(t *testing.T) {
 	}{
 		{usual, run.Result{}, ""},
 		{usual, run.Result{ExitCode: 3, Stderr: text}, "exited with code 3"},
+		{usual, run.Result{ExitCode: 141}, "exited with code 141 (broken pipe: a part of a pipeline was still writing when the next part exited)"},
 		{usual, run.Result{ExitCode: run.ExitTimeout, TimedOut: true}, "timed out after 10 m"},
 		{usual, run.Result{ExitCode: -9}, "ended by signal 9 (" + run.SignalName(9) + ")"},
 		{usual, run.Result{ExitCode: -9, OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},

@@ -85,6 +85,9 @@ type RuleFailure struct {
 	Timeout      time.Duration `json:"timeout,omitempty"` // the executionTimeout, if the run has exceeded it
 }
 
+// exitBrokenPipe is the exit code with which a shell reports that SIGPIPE has ended a program.
+const exitBrokenPipe = 141
+
 // Cause explains why the run did not succeed, and returns "" for a success.
 func (r *Run) Cause() string {
 	cause, _ := r.Explain()
@@ -109,6 +112,8 @@ func (r *Run) Explain() (cause string, notes []string) {
 		exit = "timed out"
 	case *r.ExitCode < 0:
 		exit = fmt.Sprint("ended by signal ", -*r.ExitCode)
+	case *r.ExitCode == exitBrokenPipe:
+		exit = "exited with code 141 (broken pipe: a part of a pipeline was still writing when the next part exited)"
 	default:
 		exit = fmt.Sprint("exited with code ", *r.ExitCode)
 	}
