@@ -84,36 +84,51 @@ func (b *base) checkDirJobs(cfg *config.Config, db *history.DB) error {
 		pause, _ := db.Pause(j.Name)
 		return pause.Active(b.clock.Now())
 	}
-	hasPauses := slices.ContainsFunc(jobs, isPaused) || len(db.Pauses.InForce()) > 0 || len(db.Planned().Open()) > 0
-	if !hasPauses && !hasPendingWork(db) {
+	example := jobWithPendingWork(db)
+	if i := slices.IndexFunc(jobs, isPaused); i >= 0 {
+		example = jobs[i].Name
+	}
+	if example == "" && len(db.Pauses.InForce()) == 0 && len(db.Planned().Open()) == 0 {
 		return nil
 	}
 	return fmt.Errorf("the default data directory holds pauses or pending work of other jobs, such as %q: "+
 		"give this configuration its own directory with dataDir or -data-dir; "+
-		"or, if it replaces those jobs, start it once with -data-dir %s", jobs[0].Name, b.dataInUse)
+		"or, if it replaces those jobs, start it once with -data-dir %s", cmp.Or(example, jobs[0].Name), b.dataInUse)
 }
 
-// hasPendingWork reports whether a history has a run in progress, or a chain with unfinished work.
-func hasPendingWork(db *history.DB) bool {
+// jobWithPendingWork returns a job that has a backlog, or work that waits, runs or may be retried. It returns "" if there is none.
+func jobWithPendingWork(db *history.DB) string {
+	if started := db.Started(); len(started) > 0 {
+		return started[0].Job
+	}
 	for key, value := range db.LocalKV.All() {
 		if core.LaneOf(key) != core.Local {
 			continue
 		}
-		if state, err := core.Decode(key, value); err == nil && isUnfinished(state) {
-			return true
+		state, err := core.Decode(key, value)
+		if err != nil {
+			continue
+		}
+		if len(state.Backlog.Firings) > 0 {
+			return string(core.JobOf(key))
+		}
+		for _, round := range state.Rounds {
+			for _, work := range round.Work {
+				if work.Phase != core.Settled && !hasSucceeded(db, work) {
+					return string(work.Job)
+				}
+			}
 		}
 	}
-	return len(db.Started()) > 0
+	return ""
 }
 
-// isUnfinished reports whether a chain has a backlog, or work that waits, runs or may be retried. A stopping agent can leave
-// the round of a successful run open.
-func isUnfinished(state core.State) bool {
-	isPending := func(w core.Work) bool { return w.Phase != core.Settled && w.Result != core.Succeeded }
-	for _, round := range state.Rounds {
-		if slices.ContainsFunc(round.Work, isPending) {
-			return true
-		}
+// hasSucceeded reports whether the run of the work has succeeded. The history records the end of a run before the state does,
+// so an agent that was killed in between has left the work granted.
+func hasSucceeded(db *history.DB, work core.Work) bool {
+	if work.Phase != core.Granted {
+		return work.Result == core.Succeeded
 	}
-	return len(state.Backlog.Firings) > 0
+	last, _ := db.LastRun(string(work.Job))
+	return last.Outcome == history.Success
 }

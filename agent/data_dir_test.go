@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -106,7 +107,8 @@ func TestSecondAgentDoesNotStartInTheDefaultDataDir(t *testing.T) {
 
 func TestOtherJobsDoNotDropPausesOrPendingWork(t *testing.T) {
 	t.Parallel()
-	const retries = "jobs: [{name: boot, command: 'false', schedule: '@reboot', onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}}]"
+	const retries = "jobs: [{name: idle, command: 'true', schedule: manual},\n" +
+		"  {name: boot, command: 'false', schedule: '@reboot', onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}}]"
 	for name, test := range map[string]struct {
 		first, second     string
 		paused, isRefused bool
@@ -135,6 +137,19 @@ func TestOtherJobsDoNotDropPausesOrPendingWork(t *testing.T) {
 			pause, _ := launch(t, o).history.Pause("boot")
 			assert.Equal(t, test.paused, pause.Active(time.Now()), "whether the job is paused after the refusal")
 		})
+	}
+}
+
+// An agent that is killed just after a run leaves the run's work granted.
+func TestGrantedWorkIsPendingUnlessItsRunHasSucceeded(t *testing.T) {
+	t.Parallel()
+	state := core.State{Rounds: core.Rounds{{Work: []core.Work{{Job: "a", Attempt: 1, Phase: core.Granted, Holder: 1}}}}}
+	key := core.Local.Key("a")
+	for outcome, want := range map[history.Outcome]string{history.Success: "", history.Failure: "a", history.Lost: "a"} {
+		db := history.NewMemory()
+		db.LocalKV.Set(key, state.Encode(key))
+		require.NoError(t, db.AddRun(history.Run{ID: "1", Job: "a", Outcome: outcome, FinishedAt: time.Now()}))
+		assert.Equal(t, want, jobWithPendingWork(db), "job with pending work after the outcome %s", outcome)
 	}
 }
 
