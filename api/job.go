@@ -19,9 +19,11 @@ type Job struct {
 	// Schedule is the schedule as configured. A schedule given as a map is converted to cron fields.
 	Schedule string `json:"schedule"`
 	// Command is the command line; an argument list is joined by single spaces. The login of a URL is shown as ***.
-	Command       string `json:"command"`
-	CaptureStdout bool   `json:"captureStdout"`
-	CaptureStderr bool   `json:"captureStderr"`
+	Command string `json:"command"`
+	// Argv has the elements of an argument list, or a script and its arguments. It is absent for a command line.
+	Argv          []string `json:"argv,omitempty"`
+	CaptureStdout bool     `json:"captureStdout"`
+	CaptureStderr bool     `json:"captureStderr"`
 	// KeepStdout is set if history.keepStdout stores the standard output, although CaptureStdout is false.
 	KeepStdout bool `json:"keepStdout,omitempty"`
 	// WithheldVariables names the agent's variables that the job does not inherit, because it runs as a different account.

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 func jobShowCommand(c *command) action {
@@ -75,7 +76,7 @@ func printJob(e Env, job *api.Job) {
 	if slices.ContainsFunc(job.Files, func(f api.JobFile) bool { return f.Script }) {
 		label = "Script"
 	}
-	add(label, cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
+	add(label, cmp.Or(shell.Join(job.Argv...), job.Command, textIf(job.Remote, "(only its host shows it)")))
 	add("Files", strings.Join(each(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))

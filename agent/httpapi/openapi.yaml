@@ -3010,7 +3010,8 @@ components:
         name: {type: string}
         enabled: {type: boolean}
         schedule: {type: string}
-        command: {type: string}
+        command: {type: string, description: "The command line, or the elements of `argv` joined by spaces, without quotes."}
+        argv: {type: array, items: {type: string}, description: "The program or script and its arguments. Absent if the command is a string."}
         former_names: {type: array, items: {type: string}, description: "The names before a rename, the latest first, except those that a different job has had too."}
         description: {type: string, description: The configured text for people. Absent if there is none.}
         labels: {$ref: "#/components/schemas/Labels", description: Absent if there are none.}

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -20,13 +21,15 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	runs.History = withPredecessors(runs.History, &j)
 	on := runs.RunningOn(j.Job.Name)
 	j.Running = j.Running || slices.ContainsFunc(on, func(r api.RunningRun) bool { return !r.Unreachable })
+	command := j.Job.Command.Masked()
 	out := api.Job{
 		Name:          j.Job.Name,
 		Enabled:       j.Job.Enabled,
 		Schedule:      j.Job.ScheduleText,
 		Description:   j.Job.Description,
 		Labels:        j.Job.Labels,
-		Command:       commandText(j.Job.Command.Masked()),
+		Command:       cmp.Or(command.Line, strings.Join(command.Argv, " ")),
+		Argv:          command.Argv,
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,
 		KeepStdout:    j.Job.KeepStdout,
@@ -134,13 +137,6 @@ func clusterOwner(j *jobspec.Job, view *election.View) *api.NullString {
 		return nil
 	}
 	return new(api.NullString(j.Decide(true, view).Owner))
-}
-
-func commandText(c jobspec.Command) string {
-	if c.Argv != nil {
-		return strings.Join(c.Argv, " ")
-	}
-	return c.Line
 }
 
 // APIParameter converts a parameter, without a secret default.

@@ -537,9 +537,9 @@ func TestScriptIsNotCalledACommand(t *testing.T) {
 	p := openAt(t, n, "/#job/dump", browser.Options{})
 	p.SeeText(jobPage, "Command")
 	n.WriteFile("dump.sh", "#!/bin/sh\n")
-	n.WriteFile("jobs.yaml", `jobs: [{name: dump, schedule: manual, script: dump.sh}]`)
+	n.WriteFile("jobs.yaml", `jobs: [{name: dump, schedule: manual, script: [dump.sh, "two words"]}]`)
 	command(t, n, "reload")
-	p.SeeText(jobPage, "Script", "dump.sh")
+	p.SeeText(jobPage, "Script", "dump.sh 'two words'")
 }
 
 func TestDefinition(t *testing.T) {

@@ -10,6 +10,7 @@ import { perform } from './actions/perform.js';
 import { jobAddress, segments } from './routing/fragments.js';
 import { toast } from './widgets/toasts.js';
 import { button, expireDrawings, find, h, replace } from './lib/dom.js';
+import { commandText } from './lib/format.js';
 import { HeaderBar } from './shell/header-bar.js';
 import { openHelp } from './shell/shortcuts-dialog.js';
 import { JobList } from './job-list/job-list.js';
@@ -205,7 +206,7 @@ startKeys({
   p: operate((name) =>
     store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`),
   ),
-  c: onSubject((name) => void actions.copy(store.entries.get(name)?.job.command ?? '', 'the command')),
+  c: onSubject((name) => void actions.copy(commandText(store.entries.get(name)?.job), 'the command')),
   g: () => store.refresh(),
   t: () => {
     const at = themes.findIndex(([theme]) => theme === pref('theme'));

@@ -9,7 +9,7 @@ import { ParameterFields } from './parameter-fields.js';
 import { jobAddress, runAddress, segments, startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated, redraw, replace, setText } from '../lib/dom.js';
-import { listed, shellWord } from '../lib/format.js';
+import { commandText, listed, shellWord } from '../lib/format.js';
 import { activeRuns } from '../health/job-health.js';
 import { ownerOf } from '../cluster/host-work.js';
 import { members } from '../cluster/members.js';
@@ -178,7 +178,7 @@ class StartPage extends HTMLElement {
       ...(name.startsWith('-') ? ['--'] : []),
       split(name).name,
     ];
-    const script = [...parameters.map((p) => `${p.name}=${shellWord(values.value(p))}`), job.command].join('\n');
+    const script = [...parameters.map((p) => `${p.name}=${shellWord(values.value(p))}`), commandText(job)].join('\n');
     redraw(this.#preview, [words, script], () => [
       h('h2', {}, 'What will run'),
       h('code', { class: 'command' }, script),

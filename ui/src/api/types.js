@@ -706,6 +706,7 @@
  * @property {boolean} enabled
  * @property {string} schedule
  * @property {string} command
+ * @property {Array<string>} [argv]
  * @property {Array<string>} [former_names]
  * @property {string} [description]
  * @property {Labels} [labels]

@@ -2,7 +2,7 @@
 
 /** @import {Condition, Job, Run} from '../api/types.js' */
 import { embedded } from '../lib/text-direction.js';
-import { count, coarse, duration, listed, span, when } from '../lib/format.js';
+import { commandText, count, coarse, duration, listed, span, when } from '../lib/format.js';
 import {
   activeRuns,
   condition,
@@ -263,7 +263,7 @@ function approvalSentence([oldest, ...newer], now) {
 
 /** What a polling job waits for, or ''. Only a command of one line says that by itself. @param {Job} job */
 export function awaitedThing(job) {
-  const command = job.command.trim();
+  const command = commandText(job).trim();
   if (!condition(job, 'waiting') || !command) {
     return '';
   }

@@ -8,6 +8,7 @@ import { failedRun } from '../actions/earlier-values.js';
 import { perform } from '../actions/perform.js';
 import { askSilence } from '../actions/silences.js';
 import { actionButton, button, h, setText } from '../lib/dom.js';
+import { commandText } from '../lib/format.js';
 import { startAddress } from '../routing/fragments.js';
 import { store } from '../state/store.js';
 import { menu } from '../widgets/menu.js';
@@ -51,7 +52,7 @@ export class JobButtons {
       this.#dismiss,
       this.#giveUp,
       button('Copy link', () => this.#page.copyLink()),
-      button('Copy command', () => void actions.copy(this.#job?.command ?? '', 'the command')),
+      button('Copy command', () => void actions.copy(commandText(this.#job), 'the command')),
     ),
     this.#stop,
   );

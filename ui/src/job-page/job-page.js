@@ -383,7 +383,7 @@ export class JobPage extends HTMLElement {
       this.#details.notice('the route and the files');
     redraw(this.#notices, notice, () => [warning(notice)]);
     const isScript = this.#details.answer?.files?.some(({ script }) => script);
-    redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host, isScript], () =>
+    redraw(this.#about, [job.name, job.description, format.commandText(job), job.remote, job.host, isScript], () =>
       about(job, isScript),
     );
     const facts = [...runFacts(run, job), ...jobFacts(entry, this.#details.answer?.route)];
@@ -470,7 +470,9 @@ function commandBlock(command) {
 }
 
 /** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
-function about({ name, description, command, remote, host }, isScript = false) {
+function about(job, isScript = false) {
+  const { name, description, remote, host } = job;
+  const command = format.commandText(job);
   const rows = [];
   if (description) {
     const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>

@@ -226,5 +226,8 @@ export const listed = (names) =>
 /** Quotes text as one word for a POSIX shell. @param {string} text */
 export const shellWord = (text) => (/^[\w./@:=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+/** A job's command as it would be typed into a shell. @param {{command: string, argv?: string[]}} [job] */
+export const commandText = (job) => job?.argv?.map(shellWord).join(' ') ?? job?.command ?? '';
+
 /** @param {unknown} error */
 export const errorText = (error) => (error instanceof Error ? error.message : String(error));

@@ -4,7 +4,7 @@ import * as actions from '../actions/actions.js';
 import { openMitigation } from '../actions/bulk-dialog.js';
 import { extraRun, stopRun } from '../actions/offers.js';
 import { perform } from '../actions/perform.js';
-import { when } from '../lib/format.js';
+import { commandText, when } from '../lib/format.js';
 import { jobAddress } from '../routing/fragments.js';
 import { h, isolated, replace, setAttribute } from '../lib/dom.js';
 import { activeRuns, anyPause, healths, isApproval } from '../health/job-health.js';
@@ -167,7 +167,12 @@ function jobCommands() {
       { label: 'History of', hint: '', job: name, act: go('history') },
       { label: 'Schedule of', hint: '', job: name, act: go('schedule') },
       { label: 'Why', hint: '', job: name, act: go('why') },
-      { label: 'Copy the command of', hint: '', job: name, act: () => void actions.copy(job.command, 'the command') },
+      {
+        label: 'Copy the command of',
+        hint: '',
+        job: name,
+        act: () => void actions.copy(commandText(job), 'the command'),
+      },
     );
     return list;
   });
