@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -91,9 +92,10 @@ func TestTooNewPeer(t *testing.T) {
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
+	why := fmt.Sprintf("no common protocol version: this node supports %d to %d, the peer %d to 7", protocolMin, protocolMax, protocolMax+1)
 	testutil.Await(t, "the row says why", func() bool {
 		p := a.row("c")
-		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 2 to 3, the peer 4 to 7")
+		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, why)
 	})
 	conn := dialTLS(t, c, a, "c", protoGossip)
 	if _, err := readHello(conn); err != nil {

@@ -215,7 +215,7 @@ func TestRogueSendsEachReply(t *testing.T) {
 		testutil.Must(t, err)
 		return string(reply)
 	})
-	want := strings.Fields(`answer answer.activity answer.apply answer.apply.already_invalid answer.apply.disabled answer.apply.dry_run
+	want := strings.Fields(`answer answer.activity answer.apply answer.apply.already_invalid answer.apply.disabled
 		answer.apply.error answer.apply.errors answer.apply.fetching answer.apply.job_set_id answer.apply.pending answer.apply.version answer.apply.warnings
 		answer.archive answer.archive.cursor answer.archive.more answer.archive.offered answer.archive.records
 		answer.differences answer.found answer.load_failed answer.no_starts answer.output answer.pause answer.round answer.sample answer.start
