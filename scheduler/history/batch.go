@@ -119,9 +119,10 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	// The keys of these buckets only grow, so their pages can be almost full.
-	bucket(tx, bucketRuns).FillPercent = 0.9
-	bucket(tx, bucketMissed).FillPercent = 0.9
+	// The keys of each replica only grow in these buckets, so their pages can be almost full.
+	for _, name := range []string{bucketRuns, bucketMissed, bucketCluster, bucketAnnotations} {
+		bucket(tx, name).FillPercent = 0.9
+	}
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
 	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
 		if err := writeValue(tx, k, b.changes[k]); err != nil {

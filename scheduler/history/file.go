@@ -36,8 +36,10 @@ type FileConfig struct {
 	// AliveEvery is the heartbeat interval while runs are active. The last heartbeat becomes the end time
 	// of runs lost in a crash.
 	AliveEvery time.Duration
-	// WALSize is the size in bytes of the write-ahead log at which its changes are committed to the database.
+	// WALSize is the size in bytes of the write-ahead log at which its changes are committed to a small database.
 	WALSize int64
+	// MaxWALScale is how many times larger that size may be for a large database. It bounds the time that recovery takes.
+	MaxWALScale int64
 	// WrapWAL lets a simulation intercept the writes to that log. It may be nil.
 	WrapWAL func(WALFile) WALFile
 	// LockWait is how long to wait for a process that has the file open.
@@ -55,13 +57,14 @@ type FileConfig struct {
 // DefaultFileConfig returns the usual configuration for a file at path.
 func DefaultFileConfig(path string) FileConfig {
 	return FileConfig{
-		Path:       path,
-		Limits:     DefaultLimits(),
-		WriteDelay: 100 * time.Millisecond,
-		QueueLimit: 65_536,
-		AliveEvery: 30 * time.Second,
-		WALSize:    1 << 20,
-		LockWait:   time.Second,
+		Path:        path,
+		Limits:      DefaultLimits(),
+		WriteDelay:  100 * time.Millisecond,
+		QueueLimit:  65_536,
+		AliveEvery:  30 * time.Second,
+		WALSize:     1 << 20,
+		MaxWALScale: 16,
+		LockWait:    time.Second,
 	}
 }
 

@@ -135,10 +135,7 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	job = s.listFor(job, item)
 	r := s.byJob[job]
 	if r == nil {
-		r = &jobRecords[T]{job: job, budget: &s.jobs}
-		if s.isHostList != nil && s.isHostList(job) {
-			r.budget = &s.hostJobs
-		}
+		r = &jobRecords[T]{job: job, budget: s.budgetOf(job)}
 		r.budget.lists++
 		s.byJob[job] = r
 	}
@@ -148,6 +145,18 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	}
 	s.tally(r, item, 1)
 	return r
+}
+
+func (s *jobIndex[T]) budgetOf(list string) *budget {
+	if s.isHostList != nil && s.isHostList(list) {
+		return &s.hostJobs
+	}
+	return &s.jobs
+}
+
+// limited describes a list for DB.Crowded.
+func (s *jobIndex[T]) limited(list string) limitedList {
+	return limitedList{name: list, index: s, assured: min(s.perJob, s.budgetOf(list).assured())}
 }
 
 // listFor returns the list into which a record goes that is added to the given list.

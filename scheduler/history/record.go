@@ -182,6 +182,42 @@ func (h *DB) AssuredPerJob() int {
 	return assured
 }
 
+// Crowded returns a function that reports which of some of the newest records are close to their eviction. They are close
+// once they fill three quarters of what their list is sure to keep.
+func (h *DB) Crowded(newest []Record) func(Record) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	lists := make(map[Record]limitedList, len(newest))
+	counts := make(map[limitedList]int)
+	for _, r := range newest {
+		lists[r] = h.listOf(r)
+		counts[lists[r]]++
+	}
+	return func(r Record) bool { return counts[lists[r]] >= lists[r].assured*3/4 }
+}
+
+// limitedList identifies the records that share a limit.
+type limitedList struct {
+	name    string
+	index   any // the jobIndex
+	assured int
+}
+
+// listOf returns the list of a record; mu is held.
+func (h *DB) listOf(r Record) limitedList {
+	var replicaID string // It only matters whether the record is this node's own.
+	if r.Node() != h.self {
+		replicaID = r.Node()
+	}
+	switch records := h.records.recordsOf(replicaID); {
+	case r.Run != nil:
+		return records.runs.limited(runList(&record[Run]{replicaID: replicaID, value: *r.Run}))
+	case r.Missed != nil:
+		return records.missed.limited(missedList(&record[Missed]{replicaID: replicaID, value: *r.Missed}))
+	}
+	return h.annotations.indexOf(r.Annotation).limited(annotationList(&record[Annotation]{replicaID: replicaID, value: *r.Annotation}))
+}
+
 // Trimmed returns, for each job whose records may have been evicted, the time from which its records are complete.
 func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()

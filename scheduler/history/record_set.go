@@ -98,7 +98,9 @@ func (b *recordSet) indexRun(k *record[Run]) {
 func (b *recordSet) evictRun(k *record[Run]) {
 	b.outputs.drop(k.value.ID)
 	b.evict(runKey(k), Record{Run: &k.value})
-	b.writer.delete(key{bucketOutput, k.value.ID})
+	if wasLoaded := k.arrival == 0; k.hasOutput || wasLoaded {
+		b.writer.delete(key{bucketOutput, k.value.ID})
+	}
 }
 
 // keepMissed stores a missed firing of any node, and removes the records in the same list that it replaces.

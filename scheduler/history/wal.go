@@ -36,12 +36,8 @@ type WALFile interface {
 // walPath returns the path of the write-ahead log of a history file.
 func walPath(path string) string { return path + ".wal" }
 
-const (
-	// walGrowth is how many times larger than FileConfig.WALSize the log may grow while commits are slow or fail.
-	walGrowth = 8
-	// appendWait is how long a start waits for its entry, so that a disk that hangs does not stop jobs.
-	appendWait = time.Second
-)
+// appendWait is how long a start waits for its entry, so that a disk that hangs does not stop jobs.
+const appendWait = time.Second
 
 // wal is the state of the write-ahead log. The DB's mu guards the fields after done.
 type wal struct {

@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -36,7 +38,7 @@ func newDisk(t *testing.T) *disk {
 
 func (d *disk) open(walSize int64) *DB {
 	cfg := DefaultFileConfig(d.path)
-	cfg.WALSize = walSize
+	cfg.WALSize, cfg.MaxWALScale = walSize, 1
 	cfg.WrapWAL = func(f WALFile) WALFile {
 		d.WALFile = f
 		return d
@@ -248,4 +250,33 @@ func TestSinkGetsTheRecordsOfAReplayedLog(t *testing.T) {
 	if len(sink) != runs {
 		t.Errorf("the sink has got %d runs, want %d", len(sink), runs)
 	}
+}
+
+func TestLargeDatabaseIsCommittedLessOften(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+		cfg.WALSize, cfg.MaxWALScale = 32<<10, 4
+		h, err := OpenFile(cfg)
+		must(t, err)
+		defer h.Close()
+		if got := h.writer.commitSize(); got != cfg.WALSize {
+			t.Errorf("an empty database is committed at %d bytes, want %d", got, cfg.WALSize)
+		}
+
+		for i := range 2000 {
+			must(t, h.AddRun(Run{ID: fmt.Sprint(i), Job: fmt.Sprint("job-", i), Outcome: Success, StartedAt: time.Now(), FinishedAt: time.Now()}))
+			if i%100 == 0 {
+				must(t, h.flush(t.Context()))
+			}
+		}
+		want := cfg.MaxWALScale * cfg.WALSize
+		if got := h.writer.commitSize(); got != want {
+			t.Errorf("a large database is committed at %d bytes, want %d", got, want)
+		}
+		log, err := os.Stat(walPath(cfg.Path))
+		must(t, err)
+		if spare := log.Size() - want; spare < walSpare*cfg.WALSize {
+			t.Errorf("the log has %d bytes reserved for a full disk, want %d", spare, walSpare*cfg.WALSize)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"sync/atomic"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -42,6 +43,7 @@ type writer struct {
 	syncedNumber uint64        // changes.number at that time
 	failedAt     time.Time     // of the last commit that failed
 	recovered    *recoveredWAL // nil once the database includes it
+	walScale     atomic.Int64  // see commitSize
 	reserved     int64         // how many bytes are allocated for the log
 	marker       *marker
 	unmarked     Span  // when grants could be neither stored nor marked
@@ -219,9 +221,10 @@ func (w *writer) needsCommit(r *request) bool {
 	case w.uncommitted.rewrite || w.wal.hasGap():
 		return true
 	case len(w.memory.starting) >= burstSize: // A commit would take CPU time from the jobs that are about to start.
-		return w.wal.size >= w.walLimit()/2
+		return w.wal.size >= w.commitSize()+walSpare/2*w.cfg.WALSize
 	}
-	return w.wal.size >= w.cfg.WALSize || time.Since(w.committedAt) >= commitEvery
+	isQueueLong := len(w.uncommitted.changes) >= w.cfg.QueueLimit*3/4 // A full queue would cause a rewrite.
+	return w.wal.size >= w.commitSize() || isQueueLong || time.Since(w.committedAt) >= commitEvery
 }
 
 func (w *writer) needsSync(r *request, number uint64) bool {
@@ -238,6 +241,7 @@ func (w *writer) commit(b *batch) error {
 		if err := w.replay(tx); err != nil {
 			return err
 		}
+		w.scaleWAL(tx)
 		return b.write(tx)
 	})
 	w.finishCommit(b, err)

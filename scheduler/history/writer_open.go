@@ -53,6 +53,7 @@ func (w *writer) load(tx *bolt.Tx) (_ *batch, err error) {
 	w.memory.replayed = w.recovered.records()
 	w.fenceLostGrants(w.recovered, readTime(tx, keyAlive))
 	w.openWAL()
+	w.scaleWAL(tx)
 	w.reserveWAL()
 	b := w.take()
 	// The recovered runs are those of an earlier agent too, so their pending reports are read back.

@@ -35,7 +35,7 @@ import (
 const (
 	// maxPending bounds the records that wait while the file cannot be written.
 	maxPending = 50_000
-	// chunk is how many records one transaction adds or removes.
+	// chunk is how many records one transaction restores or removes.
 	chunk = 1000
 )
 
@@ -78,11 +78,11 @@ type Archive struct {
 
 	mu      sync.Mutex // guards what follows
 	pending []history.Record
-	writing []history.Record        // what flush has taken from pending
+	writing []history.Record        // what write has taken from pending
 	fresh   map[history.Record]bool // the pending records that no write has included yet
-	evicted bool                    // the history has evicted a fresh record
+	evicted map[history.Record]bool // the fresh records that the history has evicted
 	queued  chan struct{}           // signals a pending record
-	urgent  chan struct{}           // signals that evicted was set
+	urgent  chan struct{}           // signals that evicted has grown
 	cursors map[string]cursor       // the cursors that are not in the file yet, by node
 }
 
@@ -102,6 +102,7 @@ func Open(cfg Config) *Archive {
 	}
 	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
 	a.cursors = make(map[string]cursor)
+	a.fresh, a.evicted = make(map[history.Record]bool), make(map[history.Record]bool)
 	a.pruner.Archive = a
 	a.pruner.wake = make(chan struct{}, 1)
 	a.pruner.active = make(chan struct{}, 1)
@@ -182,15 +183,13 @@ func (a *Archive) Keep(r history.Record) {
 	defer a.mu.Unlock()
 	notify.Send(a.queued)
 	notify.Send(a.pruner.active)
-	if a.fresh == nil {
-		a.fresh = make(map[history.Record]bool)
-	}
 	a.pending = append(a.pending, r)
 	a.fresh[r] = true
-	stuck := len(a.writing) > 0 || !a.hasFile() // otherwise flush applies the limit
+	stuck := len(a.writing) > 0 || !a.hasFile() // otherwise write applies the limit
 	if stuck && len(a.pending) > 2*maxPending {
 		a.pending = slices.Clone(a.limit(a.pending))
-		a.fresh = nil
+		clear(a.fresh)
+		clear(a.evicted)
 	}
 }
 
@@ -209,28 +208,40 @@ func (a *Archive) Evicted(r history.Record) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.fresh[r] {
-		a.evicted = true
+		a.evicted[r] = true
 		notify.Send(a.queued)
 		notify.Send(a.urgent)
 	}
 }
 
-// flush writes the pending records. After an error they stay pending, up to maxPending.
+// flush writes all pending records.
 func (a *Archive) flush() error {
+	return a.write(func(pending []history.Record, _ map[history.Record]bool) (now, later []history.Record) {
+		return pending, nil
+	})
+}
+
+// write writes the pending records that split selects. After an error they stay pending, up to maxPending.
+func (a *Archive) write(split func(pending []history.Record, evicted map[history.Record]bool) (now, later []history.Record)) error {
 	a.flushing.Lock()
 	defer a.flushing.Unlock()
 	a.mu.Lock()
-	records := a.pending
-	a.writing = records
-	a.pending, a.fresh = nil, nil
-	a.evicted = false
+	pending, evicted := a.pending, a.evicted
+	a.writing, a.pending, a.evicted = pending, nil, make(map[history.Record]bool)
 	a.mu.Unlock()
+	records, later := split(pending, evicted) // It may call the history, which calls Keep under its own lock.
+	a.mu.Lock()
+	for _, r := range records {
+		delete(a.fresh, r)
+	}
+	a.mu.Unlock()
+
 	if a.outdated.Swap(false) {
 		records = append(a.unarchived(a.cfg.Recent.Records()), records...)
 	}
 	err := a.saveGaps()
 	for err == nil && len(records) > 0 {
-		n := min(chunk, len(records))
+		n := min(maxBatch, len(records))
 		_, err = a.store(records[:n])
 		if err == nil {
 			records = records[n:]
@@ -238,7 +249,7 @@ func (a *Archive) flush() error {
 	}
 	a.mu.Lock()
 	a.writing = nil
-	a.pending = slices.Concat(a.limit(records), a.pending)
+	a.pending = slices.Concat(a.limit(records), later, a.pending)
 	a.mu.Unlock()
 	var failure *error
 	if err != nil {

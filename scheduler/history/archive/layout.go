@@ -24,14 +24,14 @@ const (
 	bucketLog           // number → record, see pack
 	bucketSeries        // series.key → series ID
 	bucketIndex         // series ID, position → entry; each record is indexed under ofJob and under ofAll
-	bucketLinks         // finds the records of one run or firing, see linksOf
+	bucketLinks         // link, number → linkHint; finds the records of one run or firing, see linksOf
 	bucketMarks         // job → mark
 )
 
 var bucketNames = [...]string{"meta", "log", "series", "index", "links", "marks"}
 
 // fillPercent is how full a page of each bucket is after a split. The log is append-only, so its pages can be full.
-var fillPercent = [len(bucketNames)]float64{0.5, 1, 0.6, 0.65, 0.7, 0.6}
+var fillPercent = [len(bucketNames)]float64{0.5, 1, 0.6, 0.65, 0.9, 0.6}
 
 // The keys in bucketMeta.
 var (

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/binary"
 	jsonv1 "encoding/json"
 	"encoding/json/v2"
@@ -62,12 +61,11 @@ func (t *txn) has(s series, p position) bool {
 func (t *txn) add(r history.Record) (number uint64) {
 	s := seriesOf(r)
 	p := positionOf(r)
-	links := linksOf(r)
 	if t.has(s, p) {
 		return 0
 	}
 	var replaced []stored
-	for _, other := range t.related(r, links) {
+	for _, other := range t.related(r) {
 		switch {
 		case r.Replaces(other.Record):
 			replaced = append(replaced, other)
@@ -93,33 +91,27 @@ func (t *txn) add(r history.Record) (number uint64) {
 	t.put(bucketLog, value.number(), data)
 	t.put(bucketIndex, join(id, p[:]), value)
 	t.put(bucketIndex, join(t.seriesID(s.key(ofAll)), p[:]), value)
-	kind := []byte{linkPlain}
-	if r.Run != nil && r.Run.Inferred {
-		kind[0] = linkInferred
-	}
-	for _, link := range links {
-		t.put(bucketLinks, append(link, value.number()...), kind)
+	for _, link := range linksOf(r) {
+		t.put(bucketLinks, append(link, value.number()...), hintOf(r))
 	}
 	return decodeNumber(value.number())
 }
 
 // related returns the records that r may replace, or be replaced by.
-func (t *txn) related(r history.Record, links [][]byte) (found []stored) {
-	add := func(key []byte) *stored {
+func (t *txn) related(r history.Record) (found []stored) {
+	hint := hintOf(r)
+	add := func(key []byte) {
 		s, ok := t.load(key[len(key)-8:])
-		if !ok || s.Job() != r.Job() {
-			return nil
-		}
-		if !slices.ContainsFunc(found, func(other stored) bool { return bytes.Equal(other.number, s.number) }) {
+		isKnown := slices.ContainsFunc(found, func(other stored) bool { return bytes.Equal(other.number, s.number) })
+		if ok && s.Job() == r.Job() && !isKnown {
 			found = append(found, s)
 		}
-		return &s
 	}
 	var firing time.Time
 	if r.Missed != nil {
 		firing = r.Missed.Firing
 	} else {
-		for key := range t.from(bucketLinks, links[0], nil) {
+		for key := range t.from(bucketLinks, linksOf(r)[0], nil) {
 			add(key)
 		}
 		if r.Run == nil || r.Run.Firing.IsZero() {
@@ -127,55 +119,18 @@ func (t *txn) related(r history.Record, links [][]byte) (found []stored) {
 		}
 		firing = r.Run.Firing
 	}
-	for key, value := range t.from(bucketLinks, firingLink(r.Job(), firing), nil) {
-		if r.Run == nil || r.Run.Inferred || value[0] == linkInferred { // Runs that are not inferred match only by ID.
+	for key, other := range t.from(bucketLinks, firingLink(r.Job(), firing), nil) {
+		mayMatch := r.Run == nil || r.Run.Inferred || linkHint(other).isInferred() // Runs that are not inferred match only by ID.
+		if mayMatch && hint.mayShareNode(other) {
 			add(key)
 		}
 	}
-	for key := range t.from(bucketLinks, missedLink(r.Job()), encodeNumber(nanos(firing))) {
-		if s := add(key); s == nil || s.Missed == nil || !s.Missed.Covers(firing) {
-			break
+	for key, other := range t.from(bucketLinks, missedLink(r.Job(), firing), nil) {
+		if hint.mayShareNode(other) {
+			add(key)
 		}
 	}
 	return found
-}
-
-// The values in bucketLinks.
-const linkPlain, linkInferred = 0, 1
-
-// linksOf returns the keys of a record in bucketLinks, without the record number that ends each key. If the record has
-// an ID, the link for the ID comes first.
-func linksOf(r history.Record) [][]byte {
-	switch {
-	case r.Annotation != nil:
-		return [][]byte{idLink(r.Job(), r.Annotation.ID)}
-	case r.Missed != nil:
-		return [][]byte{join(missedLink(r.Job()), encodeNumber(nanos(r.Missed.Firing)))}
-	case r.Run.Firing.IsZero():
-		return [][]byte{idLink(r.Job(), r.Run.ID)}
-	}
-	return [][]byte{idLink(r.Job(), r.Run.ID), firingLink(r.Job(), r.Run.Firing)}
-}
-
-// linkSize is the usual length of a key in bucketLinks.
-const linkSize = 24
-
-// idLink returns the link for an ID. The link starts with the timestamp in the ID, so that new links share pages.
-func idLink(job, id string) []byte {
-	return appendHash(fmt.Appendf(make([]byte, 0, linkSize), "i%-9.9s", id), job+id)
-}
-
-func firingLink(job string, firing time.Time) []byte {
-	key := append(make([]byte, 0, linkSize), 'f')
-	key = binary.BigEndian.AppendUint64(key, nanos(firing))
-	return appendHash(key, job)
-}
-
-func missedLink(job string) []byte { return appendHash(append(make([]byte, 0, linkSize), 'm'), job) }
-
-func appendHash(key []byte, text string) []byte {
-	sum := sha256.Sum256([]byte(text))
-	return append(key, sum[:6]...)
 }
 
 // seriesID returns the ID of a series, and creates it if necessary.

@@ -4,61 +4,73 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // Each write changes an index page for each job that has run, so writing rarely saves most of the disk traffic. Pending
-// records are safe in the history, which calls Evicted when it drops a record.
+// records are safe in the history. Only the records of the jobs that run so often that the history will soon evict them are
+// written early. If the history evicts a pending record nevertheless, it calls Evicted.
 const (
 	// writeEvery is how long records are pending at most.
 	writeEvery = 5 * time.Minute
-	// writeSoon is the interval if many records are pending, if a gap has changed, or after a failed write.
+	// writeSoon is the interval of early writes, and of attempts after a failed write.
 	writeSoon = 10 * time.Second
 	// writeGap is the least time between two writes in the background.
 	writeGap = 100 * time.Millisecond
+	// maxBatch is how many records one transaction adds. No more stay pending, because a query must wait until they are written.
+	maxBatch = 10_000
 )
 
 // writeInBackground writes the pending records until Close.
 func (a *Archive) writeInBackground() {
 	written := time.Now()
 	for a.wait(writeGap, nil) && a.wait(writeSoon, a.urgent) {
-		due := a.mustWrite() || time.Since(written) >= writeEvery
-		if due && a.hasFile() {
-			_ = a.flushWithCursors() // flush logs errors, and the cursors stay pending
+		switch {
+		case !a.hasFile():
+		case a.mustWriteAll() || time.Since(written) >= writeEvery:
+			_ = a.flushWithCursors() // write logs errors, and the cursors stay pending
 			written = time.Now()
+		default:
+			_ = a.write(a.splitOffUrgent)
 		}
-		if !a.mustWrite() {
+		if !a.mustWriteAll() {
 			a.wait(writeEvery-writeSoon-time.Since(written), a.queued)
 		}
 	}
 }
 
-// mustWrite reports whether the pending changes must be written sooner than writeEvery.
-func (a *Archive) mustWrite() bool {
+// mustWriteAll reports whether all pending changes must be written sooner than writeEvery.
+func (a *Archive) mustWriteAll() bool {
 	if a.outdated.Load() || a.failure.Load() != nil || a.gaps.isUnsaved() {
 		return true
 	}
-	// A crash would lose a record that is evicted but not yet written, so records are written well before their
-	// eviction.
-	maxPerJob := a.cfg.Recent.AssuredPerJob() / 2
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.evicted || len(a.pending) >= chunk {
-		return true
-	}
-	perJob := make(map[string]int)
-	for _, r := range a.pending {
-		perJob[r.Job()]++
-		if perJob[r.Job()] >= maxPerJob {
-			return true
-		}
-	}
-	return false
+	return len(a.pending) >= maxBatch
 }
 
-// readForPeer is like read, but flushes only if mustWrite is true. Peers get the pending records from the history.
+// splitOffUrgent separates the records that the history has evicted, or will soon evict, from those that can wait. A crash
+// would lose a record that is evicted but not yet written.
+func (a *Archive) splitOffUrgent(pending []history.Record, evicted map[history.Record]bool) (urgent, rest []history.Record) {
+	isCrowded := a.cfg.Recent.Crowded(pending)
+	for _, r := range pending {
+		if evicted[r] || isCrowded(r) {
+			urgent = append(urgent, r)
+		} else {
+			rest = append(rest, r)
+		}
+	}
+	return urgent, rest
+}
+
+// readForPeer is like read, but writes only what cannot wait. Peers get the other pending records from the history.
 func (a *Archive) readForPeer(do func(*txn) error) error {
-	if a.mustWrite() {
+	if a.mustWriteAll() {
 		return a.read(do)
+	}
+	if a.writeError() == nil {
+		_ = a.write(a.splitOffUrgent) // Coverage reports unwritten records as a gap.
 	}
 	return a.file.view(do)
 }

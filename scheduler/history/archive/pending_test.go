@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"cmp"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,11 +43,13 @@ func TestRecordsArePendingUntilTheyAreOldOrEvicted(t *testing.T) {
 	})
 }
 
-func TestFrequentJobIsWrittenBeforeTheHistoryEvictsIt(t *testing.T) {
+func TestOnlyFrequentJobsAreWrittenBeforeTheHistoryEvictsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := openOld(t)
 		fill(t, a)
 		a.Start()
+		rare := ran("rare", 0, history.Success)
+		check(t, a.cfg.Recent.AddRun(*rare.Run))
 		records := runs("a", 0, history.DefaultLimits().RunsPerJob, history.Success)
 		for _, r := range records {
 			check(t, a.cfg.Recent.AddRun(*r.Run))
@@ -53,6 +57,32 @@ func TestFrequentJobIsWrittenBeforeTheHistoryEvictsIt(t *testing.T) {
 		}
 		if !inFile(t, a, records[0]) {
 			t.Error("the next run would evict a pending record")
+		}
+		if inFile(t, a, rare) {
+			t.Error("the record of a different job was written early")
+		}
+	})
+}
+
+func TestHostsWithEqualJobNamesDoNotCauseEarlyWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := openOld(t)
+		fill(t, a)
+		a.Start()
+		var first history.Record
+		for i := range 2 * history.DefaultLimits().RunsPerJob {
+			node := fmt.Sprint("host-", i)
+			r := with(ran("own", 0, history.Success), func(r *history.Run) { r.ID, r.Node, r.HostJob = r.ID+node, node, true })
+			a.cfg.Recent.Replica.Merge(history.Batch{ReplicaID: node, Node: node, Upto: 1, Entries: []history.Entry{{Number: 1, Run: r.Run}}})
+			first = cmp.Or(first, r)
+		}
+		<-time.After(writeEvery / 2)
+		if inFile(t, a, first) {
+			t.Error("a record was written early, although each host has its own limit")
+		}
+		<-time.After(writeEvery)
+		if !inFile(t, a, first) {
+			t.Error("an old record is pending")
 		}
 	})
 }

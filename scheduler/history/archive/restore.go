@@ -218,7 +218,7 @@ func textsDiffer(whole, short history.Record) bool {
 // different node or at a different time. For example, all agents with the same schedules write the same daily
 // annotation about them.
 func (t *txn) hasEqualAnnotation(r history.Record) bool {
-	return r.Annotation != nil && slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
+	return r.Annotation != nil && slices.ContainsFunc(t.related(r), func(other stored) bool {
 		return r.IsAboutSameEvent(other.Record) && bytes.Equal(r.Annotation.Data, other.Annotation.Data)
 	})
 }
@@ -228,7 +228,7 @@ func (t *txn) conflicts(r history.Record, running []history.Run) bool {
 	if r.Run != nil && slices.ContainsFunc(running, func(run history.Run) bool { return run.ID == r.Run.ID }) {
 		return true
 	}
-	return slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
+	return slices.ContainsFunc(t.related(r), func(other stored) bool {
 		other.Restored = r.Restored // Only their contents count here.
 		return r.IsAboutSameEvent(other.Record) || r.Replaces(other.Record) || other.Replaces(r)
 	})
