@@ -123,7 +123,7 @@ func dropDueWhileDown(b trimmer) {
 // firing". Firings that became due during an in-place upgrade are all kept.
 func dropAllButNewestOnSingleNode(b trimmer) {
 	newest := b.state.Backlog.newest()
-	if b.chain.SingleNode && !b.policy.queues() && newest > b.pastDeadline() {
+	if b.chain.SingleNode && !b.policy.keepsOldFirings() && newest > b.pastDeadline() {
 		resumed := min(b.in.Agent.Resumed, b.in.Now)
 		b.drop(Span{resumed + 1, newest - 1}, missed(Superseded))
 	}
