@@ -38,7 +38,8 @@ func BenchmarkCommands(b *testing.B) {
 // largeAgent is an agent with many jobs and records.
 type largeAgent struct {
 	*testcluster.Node
-	jobs []testcluster.Job // without labels
+	jobs    []testcluster.Job // without labels
+	isUsual bool              // The agent has the size for which the commands have goals.
 }
 
 // upgradedAgent lets the previous release store the records, and reports the first start of this version.
@@ -64,7 +65,7 @@ func upgradedAgent(b *testing.B, jobCount int) largeAgent {
 	n.UseBinary(testcluster.Binary(b))
 	measureStart(b, "first-start", n)
 	require.Equal(b, 1+jobCount*runsPerJob, strings.Count(n.MustCommand("runs", "-format=csv"), "\n"), "lines of CSV")
-	return largeAgent{n, jobs}
+	return largeAgent{n, jobs, jobCount == usualJobs}
 }
 
 // measureStart reports the time from the start of an agent until it answers, and lets it settle.
@@ -173,12 +174,17 @@ func (a largeAgent) measure(b *testing.B, name string, args ...string) {
 	a.measureWithGoal(b, name, patienceOfAPerson, func() { a.MustCommand(args...) })
 }
 
+// goal returns its argument at the usual size, and otherwise 0.
+func (a largeAgent) goal(usual time.Duration) time.Duration {
+	if !a.isUsual {
+		return 0
+	}
+	return usual
+}
+
 // measureWithGoal reports the time of an action. The goal applies only to the usual size.
 func (a largeAgent) measureWithGoal(b *testing.B, name string, goal time.Duration, action func()) {
-	if len(a.jobs) != usualJobs {
-		goal = 0
-	}
-	b.Run(name, func(b *testing.B) { measureAction(b, goal, action) })
+	b.Run(name, func(b *testing.B) { measureAction(b, a.goal(goal), action) })
 }
 
 // measureAction repeats an action, reports its times, and returns their median.

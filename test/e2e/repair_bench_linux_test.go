@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
-const hoursOfAWeek = 7 * 24
+const hoursOfAMonth = 30 * 24
 
 // BenchmarkRepair reports how long a person waits for a repair on a single agent, after an outage of all its hourly jobs.
 func BenchmarkRepair(b *testing.B) {
@@ -25,9 +25,9 @@ func BenchmarkRepair(b *testing.B) {
 		a.measurePlans(b, from, failures)
 	})
 	for _, jobs := range []int{usualJobs, 10 * usualJobs} {
-		b.Run(fmt.Sprint("missed-week/jobs=", jobs), func(b *testing.B) {
-			a, from := agentAfterOutage(b, jobs, 1, hoursOfAWeek, missAll)
-			a.measurePlans(b, from, hoursOfAWeek)
+		b.Run(fmt.Sprint("missed-month/jobs=", jobs), func(b *testing.B) {
+			a, from := agentAfterOutage(b, jobs, 1, hoursOfAMonth, missAll)
+			a.measurePlans(b, from, hoursOfAMonth)
 			a.measureRepairedFirings(b)
 		})
 	}
@@ -60,7 +60,7 @@ func agentAfterOutage(b *testing.B, jobCount, goodHours, badHours int, record re
 	outage := last.Add(-time.Duration(badHours-1) * time.Hour)
 	first := outage.Add(-time.Duration(goodHours) * time.Hour)
 	jobs := manyJobs(jobCount, testcluster.Job{Schedule: fmt.Sprint(last.Minute(), " * * * *"), Command: "true"})
-	a := largeAgent{jobs: jobs, Node: testcluster.New(b, testcluster.Options{
+	a := largeAgent{jobs: jobs, isUsual: jobCount == usualJobs, Node: testcluster.New(b, testcluster.Options{
 		Names: []string{"a"}, Durable: true, Admin: true, OmitLogs: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs },
 	}).Nodes[0]}
 	node, err := os.Hostname() // A single agent has the name of its host.
@@ -69,10 +69,8 @@ func agentAfterOutage(b *testing.B, jobCount, goodHours, badHours int, record re
 	a.Start()
 	a.AwaitAPI()
 
-	// The audit would not judge the time between two first starts with the same data directory.
-	from, load := first.Add(-time.Minute), loadAnnotation(b, a.Node)
-	load.Data = bytes.Replace(load.Data, []byte(`"origin":"`), []byte(`"origin":"former-`), 1)
-	_, err = a.Client.Restore(b.Context(), snapshotWith(b, load, from, time.Now(), runsEvery(time.Hour, node, jobs, first, goodHours)))
+	from := first.Add(-time.Minute)
+	_, err = a.Client.Restore(b.Context(), snapshotWith(b, formerLoad(b, a.Node), from, time.Now(), runsEvery(time.Hour, node, jobs, first, goodHours)))
 	require.NoError(b, err)
 	<-time.After(settling)
 
@@ -80,6 +78,14 @@ func agentAfterOutage(b *testing.B, jobCount, goodHours, badHours int, record re
 	require.NoError(b, err)
 	require.EqualValues(b, goodHours+badHours, audit.Jobs[0].Due, "judged firings in %+v", audit)
 	return a, from
+}
+
+// formerLoad returns the load annotation of a node as if it had come from a different data directory. The audit would not judge
+// the time between two first starts with the same directory.
+func formerLoad(b *testing.B, n *testcluster.Node) *history.Annotation {
+	load := loadAnnotation(b, n)
+	load.Data = bytes.Replace(load.Data, []byte(`"origin":"`), []byte(`"origin":"former-`), 1)
+	return load
 }
 
 // measurePlans measures the plan for all records, and the plan for the open problems. Both must list the whole outage.
@@ -95,12 +101,12 @@ func (a largeAgent) measurePlans(b *testing.B, from time.Time, undonePerJob int)
 		if q.From != "" {
 			name, path, args = "period", path+"?from="+q.From, append(args, "-from", q.From)
 		}
-		a.measureWithGoal(b, "route-for-"+name, time.Second, func() { a.MustGet(path) })
-		a.measureWithGoal(b, "dry-run-for-"+name, time.Second, func() { a.MustCommand(args...) })
+		a.measureWithGoal(b, "route-for-"+name, patienceOfAPerson, func() { a.MustGet(path) })
+		a.measureWithGoal(b, "dry-run-for-"+name, patienceOfAPerson, func() { a.MustCommand(args...) })
 	}
 }
 
-// measureRepairedFirings repairs the week of one job at a time, and reports the time per firing.
+// measureRepairedFirings repairs the month of one job at a time, and reports the time per firing.
 func (a largeAgent) measureRepairedFirings(b *testing.B) {
 	remaining := a.jobs
 	b.Run("firing", func(b *testing.B) {
@@ -108,8 +114,8 @@ func (a largeAgent) measureRepairedFirings(b *testing.B) {
 		for b.Loop() {
 			began := time.Now()
 			output := a.MustCommand("repair", "-auto-approve", remaining[0].Name)
-			times, remaining = append(times, time.Since(began)/hoursOfAWeek), remaining[1:]
-			require.Contains(b, output, fmt.Sprintf("Repaired %d of %[1]d firings.", hoursOfAWeek), "output of repair")
+			times, remaining = append(times, time.Since(began)/hoursOfAMonth), remaining[1:]
+			require.Contains(b, output, fmt.Sprintf("Repaired %d of %[1]d firings.", hoursOfAMonth), "output of repair")
 		}
 		testcluster.Report(b, times, 0)
 	})
