@@ -36,7 +36,7 @@ func (c *jobChain) key() string { return c.lane.Key(c.id) }
 
 // keys returns the chain's key in every lane, starting with its current lane.
 func (c *jobChain) keys() []string {
-	keys := []string{c.key()}
+	keys := append(make([]string, 0, 3), c.key())
 	for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
 		if l != c.lane {
 			keys = append(keys, l.Key(c.id))

@@ -48,14 +48,15 @@ func (d *Dispatcher) Progress(job string) *Progress {
 		}
 	}
 	p.SharesSchedule = len(c.firsts) > 1 && !e.job.IsStep()
-	p.HeldUntil = timeOf(heldUntil(&own, millis(d.now())))
+	now := d.now()
+	p.HeldUntil = timeOf(heldUntil(&own, millis(now)))
 	add := func(first, last core.Time) {
 		p.Pending = append(p.Pending, history.Span{First: timeOf(first), Last: timeOf(last)})
 	}
-	add(own.Progress.Decided+1, millis(d.now().AddDate(100, 0, 0)))
-	for _, key := range c.keys() {
+	add(own.Progress.Decided+1, millis(now.AddDate(100, 0, 0)))
+	for i, key := range c.keys() {
 		s := own
-		if key != c.key() {
+		if i > 0 {
 			s = d.loop.State(key)
 		}
 		for _, span := range s.Backlog.Firings {

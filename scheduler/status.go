@@ -101,7 +101,7 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 func (d *Dispatcher) lastRun(s *JobStatus) (last *history.Run) {
 	isOwn := func(run *history.Run) bool { return s.Has(s.Job.Name, history.Record{Run: run}) }
 	if run, ok := d.history.LastRun(s.Job.Name); ok && isOwn(&run) && len(s.EntryNames) <= 1 {
-		return new(run)
+		return &run
 	}
 	for _, name := range s.EntryNames {
 		for _, run := range d.history.RecentRunRefs(name, math.MaxInt) {

@@ -76,8 +76,11 @@ func (e *evaluator) isPastPollDeadline(run *history.Run) bool {
 // gaveUpPolling reports whether a run has ended the polling of a firing without a result. Later firings do not make up for
 // what that round was waiting for, so the failure is reported even if the next firing succeeds at once.
 func (p *Policy) gaveUpPolling(run *history.Run) bool {
+	if !p.Definition.Polls {
+		return false
+	}
 	isUnanswered := run.Code == history.NotReady || run.IsDroppedRetry()
-	return p.Definition.Polls && isUnanswered && !run.Firing.IsZero() && !run.IsPoll()
+	return isUnanswered && !run.Firing.IsZero() && !run.IsPoll()
 }
 
 // withoutChecks returns the runs without the manual checks, which say nothing about a job's health;

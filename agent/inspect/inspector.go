@@ -112,9 +112,11 @@ func (in *Inspector) Overview(ctx context.Context, visible func(job string) bool
 
 	reader := s.healthReader()
 	overview := api.Overview{Jobs: plain + len(jobs)}
-	for _, status := range jobs {
-		job := s.briefJob(status)
-		reader.addHealth(&job, &status)
+	var job api.Job // It is reused, because most entries are discarded.
+	for i := range jobs {
+		status := &jobs[i]
+		job = s.briefJob(*status)
+		reader.addHealth(&job, status)
 		if job.Running {
 			overview.Running++
 		}

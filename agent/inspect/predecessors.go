@@ -7,8 +7,10 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file deals with runs whose jobs were renamed or removed.
@@ -119,17 +121,16 @@ func unlimited[T any](query func(job string) []T) func(string, int) []T {
 func (in *Inspector) RemovedRuns() []api.RemovedRun {
 	runs, self := in.Runs(true), in.local.Name()
 	lacksSharedJobs := in.local.View() != nil && in.local.View().Worker()
-	configured := make(map[string]bool)
-	for _, job := range in.local.Config().Jobs {
-		configured[job.Name] = true
-	}
+	configured := sync.OnceValue(func() map[string]bool {
+		return lists.Set(lists.Map(in.local.Config().Jobs, func(job *jobspec.Job) string { return job.Name }))
+	})
 	formerNames := sync.OnceValue(in.formerNamesOfOtherHosts)
 	isShown := func(r *history.Run) bool {
 		switch {
 		case runs.alone || r.Node == self:
-			return configured[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r) != ""
+			return configured()[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r) != ""
 		case !r.HostJob:
-			return configured[in.cfg.History.JobOf(history.Record{Run: r})] || lacksSharedJobs
+			return configured()[in.cfg.History.JobOf(history.Record{Run: r})] || lacksSharedJobs
 		}
 		// A host without any annotation about the job has not published it yet.
 		annotation, _, isPublished := in.cfg.History.Host(r.Node).Current(history.HostJobKind, r.Job)

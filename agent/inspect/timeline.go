@@ -224,10 +224,19 @@ func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
 		entry.LastError = health.ErrorLineOf(failures[0].ErrorLine, first, last)
 	}
 	if s.perHost(t.Status.Job) {
-		shown := t.Runs[max(0, len(t.Runs)-ShownRuns):]
-		entry.RanOn = sortedSet(lists.Map(shown, func(run *history.Run) string { return run.Node }))
+		entry.RanOn = nodesOf(t.Runs[max(0, len(t.Runs)-ShownRuns):])
 		entry.FailingOn = sortedSet(lists.Map(failures, func(f health.Failure) string { return f.Node }))
 	}
+}
+
+// nodesOf returns the sorted names of the nodes of some runs.
+func nodesOf(runs []*history.Run) (nodes []string) {
+	for i, run := range runs {
+		if i == 0 || run.Node != runs[i-1].Node {
+			nodes = append(nodes, run.Node)
+		}
+	}
+	return sortedSet(nodes)
 }
 
 func sortedSet(names []string) []string {

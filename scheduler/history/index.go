@@ -31,6 +31,8 @@ type jobIndex[T any] struct {
 	perJob int
 	// compare orders the records of a job. If it is nil, records stay in the order in which they were added.
 	compare func(a, b *record[T]) int
+	// queryOrder is the order that queries about the cluster need. It may be nil; see jobRecords.inQueryOrder.
+	queryOrder func(a, b *record[T]) int
 	// evicted is called for each record that is removed.
 	evicted func(*record[T])
 	// supersedes reports whether a later record makes an earlier record dispensable. A record that is not superseded is
@@ -86,6 +88,8 @@ type jobRecords[T any] struct {
 
 	version uint64 // value of changes at the last change to this job
 	trimmed bool   // a record was evicted because of a limit
+	// inQueryOrder is nearly always set. A query then need not read the records, which dominates the time for many jobs.
+	inQueryOrder bool
 }
 
 // recordsPerHostJob is budget.perList for the jobs of other hosts. It leaves room for a success, and the failures since.
@@ -193,6 +197,7 @@ func (s *jobIndex[T]) refile(compare func(a, b *record[T]) int) {
 			to := s.insert(list, k)
 			to.trimmed = to.trimmed || r.trimmed
 			slices.SortStableFunc(to.items, compare)
+			s.reindex(to)
 			s.trim(to)
 		}
 	}
@@ -244,6 +249,7 @@ func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 	b := r.budget
 	s.changes++
 	r.version = s.changes
+	r.inQueryOrder = s.queryOrder != nil && slices.IsSortedFunc(r.items, s.queryOrder)
 	if r.at != nil {
 		b.bySize[r.size].Remove(r.at)
 		r.at = nil

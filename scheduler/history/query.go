@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -141,17 +142,21 @@ func (h *DB) Ran(job string, firing time.Time, node string) bool {
 }
 
 // ClusterRuns returns the last n ended runs of a job on any node, oldest first.
-func (h *DB) ClusterRuns(job string, n int) []Run { return values(h.endedRuns(job, n)) }
+func (h *DB) ClusterRuns(job string, n int) []Run {
+	return lists.Map(h.ClusterRunRefs(job, n), func(run *Run) Run { return *run })
+}
 
 // ClusterRunRefs is ClusterRuns without copies, for lists of many jobs. The runs must not be changed.
-func (h *DB) ClusterRunRefs(job string, n int) []*Run { return refs(h.endedRuns(job, n)) }
-
-func (h *DB) endedRuns(job string, n int) []*record[Run] {
+func (h *DB) ClusterRunRefs(job string, n int) []*Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
+	own, others := h.records.own.runs.find(job), h.records.others.runs.find(job)
+	if hasOneList := (own == nil) != (others == nil); hasOneList && cmp.Or(own, others).inQueryOrder {
+		return refs(tail(cmp.Or(own, others).items, n))
+	}
 	all := slices.Concat(tail(h.records.own.runs.of(job), n), tail(h.records.others.runs.of(job), n))
 	slices.SortFunc(all, compareEnds)
-	return tail(all, n)
+	return refs(tail(all, n))
 }
 
 // ClusterMissed returns the last n missed firings of a job on any node, oldest first and without duplicates.

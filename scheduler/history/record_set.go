@@ -29,7 +29,7 @@ func newRecordSet(c *changes, n annotations, limits Limits) *recordSet {
 	b := &recordSet{changes: c, annotations: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
-		r.runs.supersedes = supersedesRun
+		r.runs.supersedes, r.runs.queryOrder = supersedesRun, compareEnds
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
 		r.started = startedRuns{
 			byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run]), byNode: make(map[string]map[string]*record[Run]),
