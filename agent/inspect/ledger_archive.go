@@ -245,7 +245,7 @@ func (s *snapshot) addArchived(src chainSource, c *ledger.Chain, reach func() ti
 		}
 		complete := record.Time().Add(startsEarly) // All records of the later firings have been read.
 		if count++; count == nextReach || complete.Before(from) {
-			from, nextReach = reach(), 2*count
+			from, nextReach = reach(), 4*count
 		}
 		if complete.Before(from) || count > maxOutageRecords {
 			return timing.Later(from, complete), true
