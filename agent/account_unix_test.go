@@ -40,7 +40,7 @@ func jobsAt(t *testing.T, socket string) []api.Job {
 
 func TestPrivateSocket(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"", "web: {socketMode: '0666'}"} {
+	for _, text := range []string{"", "web: {socketMode: '0666'}", "web: {listen: '127.0.0.1:8080'}"} {
 		o := withSocket(t, text)
 		launch(t, o)
 		assert.Len(t, jobsAt(t, o.Account.Socket), 1, "jobs with %q", text)

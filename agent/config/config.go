@@ -114,7 +114,7 @@ type Web struct {
 	SocketMode *fs.FileMode // of unix sockets; nil leaves it to the umask
 	UI         bool         // the dashboard at /
 
-	PrivateSocket string // the path of the account's socket, if the key listen is absent
+	PrivateSocket string // the path of the account's socket, if the key listen is absent or has only invalid entries
 
 	ExternalURL string // of the dashboard, for links in reports; without a final slash. "": none
 	QueryLinks  bool   // those links name their page in the query, not in the fragment

@@ -26,9 +26,6 @@ func readWeb(d *decoder, n *node, defaultSocket string, root bool) *Web {
 		return nil
 	}
 	w := decoded[Web](d, n, webKeys, "web.")
-	if n.find("listen") == nil {
-		w.PrivateSocket = defaultSocket
-	}
 	files := d.tlsFiles(n.get("tls"), "web.tls", TLSServer)
 	w.CertFile, w.KeyFile = files.Cert, files.Key
 	w.Headers = d.headers("web.headers", n.get("headers"))
@@ -62,6 +59,11 @@ func readWeb(d *decoder, n *node, defaultSocket string, root bool) *Web {
 	}
 	w.ExternalURL = externalURL(d.collector, n.get("externalUrl"))
 	w.readListeners(d, n, root)
+	// If a typing mistake closed the private socket, no command could reach the agent to correct it.
+	ignoresAllListeners := len(w.Listen) == 0 && len(n.get("listen").elements()) > 0
+	if n.find("listen") == nil || ignoresAllListeners {
+		w.PrivateSocket = defaultSocket
+	}
 	return w
 }
 
