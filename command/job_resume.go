@@ -66,7 +66,7 @@ func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) erro
 
 // resumeEverywhere ends the pauses of a job on all nodes, and names the pauses that remain.
 func (c *command) resumeEverywhere(ctx context.Context) error {
-	before := c.pausesOfJob(ctx)
+	before, isKnown := c.pausesOfJob(ctx)
 	result, err := c.client.ResumeAll(ctx, c.job)
 	if err != nil {
 		return err
@@ -74,8 +74,12 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 	c.printf("Resumed %s %s.\n", plain(c.job), reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
 	printWarning(c.Env, result.Warning)
+	if isKnown && len(before)+len(result.Unreached) == 0 {
+		c.warnf("no pause of %s was found: yacron2 status lists the paused jobs", c.job)
+	}
 	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
-	remaining := each(append(unaware, c.pausesOfJob(ctx)...), func(p api.Pause) string { return health.PauseText(&p) })
+	after, _ := c.pausesOfJob(ctx)
+	remaining := each(append(unaware, after...), func(p api.Pause) string { return health.PauseText(&p) })
 	for _, pause := range lists.Distinct(remaining) {
 		c.warnf("%s is still paused %s", c.job, pause)
 	}
@@ -83,8 +87,8 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 	return c.checkReach(ctx, "", result.Unreached)
 }
 
-// pausesOfJob returns the pauses of all jobs that have the name in the arguments. It returns none after an error.
-func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
+// pausesOfJob returns the pauses of all jobs that have the name in the arguments. isKnown is false after an error.
+func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause, isKnown bool) {
 	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
 	for _, job := range jobs {
 		pauses = append(pauses, job.PausedOn...)
@@ -93,7 +97,7 @@ func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
 			pauses = append(pauses, *p)
 		}
 	}
-	return pauses
+	return pauses, len(jobs) > 0
 }
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.

@@ -76,6 +76,8 @@ func TestMistakesInSelections(t *testing.T) {
 		{"job list invoices invoice", exitFailed, `no job "invoice"`},
 		{"job list invoices later-*", exitOK, "warning: no job matches later-*"},
 		{"status -label team=web", exitTrouble, "no job has the label"},
+		{"status later-*", exitTrouble, "there is no job to check"},
+		{"status invoices later-*", exitOK, "warning: no job matches later-*"},
 		{"runs removed", exitOK, "warning: no job matches removed"},
 		{"runs -label team=web", exitOK, "warning: no job matches * with team=web"},
 		{"pause -label team=web", exitFailed, "no job has the label"},
@@ -85,6 +87,7 @@ func TestMistakesInSelections(t *testing.T) {
 		{"pause -label team=billing " + strings.Repeat("*", 250), exitFailed, "256 printable characters in total"},
 		{"silence -label team=web", exitFailed, "no job has the label"},
 		{"silence later-*", exitOK, "warning: no job matches later-*"},
+		{"resume invoices", exitOK, "warning: no pause of invoices was found"},
 		{"resume -label team=web", exitOK, "warning: no job matches * with team=web"},
 	} {
 		got := run(t, env, strings.Fields(c.line)...)
@@ -96,6 +99,8 @@ func TestMistakesInSelections(t *testing.T) {
 	assert.Empty(t, pausedJobs(t, env), "paused jobs")
 
 	run(t, env, "pause", "star*").expect(t, exitOK, []string{"Paused star* on all nodes"}, nil)
+	run(t, env, "pause", "invoices").requireCode(t, exitOK)
+	assert.Empty(t, run(t, env, "resume", "invoices").err, "warnings about a job that was paused")
 }
 
 func TestPlannedPauseWithLabels(t *testing.T) {

@@ -28,7 +28,7 @@ Names, patterns and -label limit the jobs that are shown and judged. The
 problems of the cluster and its nodes are always shown.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
-in trouble or can't be asked, 2 invalid usage.`)
+in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 	c.addSelection()
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -40,6 +40,9 @@ in trouble or can't be asked, 2 invalid usage.`)
 		}
 		if err := c.checkSelection(ctx, s.selected, s.RemovedRuns); err != nil {
 			return c.statusUnavailable(err)
+		}
+		if !c.selection.IsAll() && len(s.selected)+len(s.RemovedRuns) == 0 { // A check of jobs that are gone must not pass.
+			return c.statusUnavailable(failf("there is no job to check").withHint("yacron2 job list shows all jobs"))
 		}
 		if err := c.show(s.forJSON(), nil, func() { c.printStatus(s) }); err != nil {
 			return err
