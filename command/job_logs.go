@@ -31,7 +31,7 @@ cannot control your terminal. Files and pipes get the output unchanged.
 Exit codes: 0 success, 1 the request failed or was interrupted, or the node with
 the output cannot be asked, 2 invalid usage.`)
 	c.flags.StringVar(&c.run, "run", "", "Print the whole output of the run with this `ID`.")
-	c.flags.BoolVar(&c.failed, "failed", false, "Print the whole output of the newest run that failed.")
+	c.flags.BoolVar(&c.failed, "failed", false, "Print the whole output of the newest run that failed or was lost.")
 	c.flags.BoolVar(&c.follow, "f", false, "Follow the output until the run ends.")
 	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
 	c.flags.StringVar(&c.node, "node", "", "Look only at the runs on this `NODE`. Needed if several hosts have their own job of that name.")
@@ -65,19 +65,24 @@ the output cannot be asked, 2 invalid usage.`)
 	}
 }
 
-// newestFailure returns the ID of the newest run of the job that failed.
+// newestFailure returns the ID of the newest run of the job that failed or was lost. status shows both as failing.
 func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
 	if c.nodeOnly {
 		return "", usagef("-failed covers all nodes: omit -cluster=false")
 	}
 	job, _ := c.client.Job(ctx, c.job) // it may have been removed
-	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Node: cmp.Or(c.node, job.Host), Status: []string{api.OutcomeFailure}}, 1)
+	query := api.RunQuery{Job: c.job, Node: cmp.Or(c.node, job.Host), Status: []string{api.OutcomeFailure, api.OutcomeLost}}
+	failures, err := recordsOf(ctx, c.client, query, 1)
 	if err != nil {
 		return "", err
 	}
 	if len(failures) > 0 && failures[0].Run != nil {
 		run := failures[0].Run
-		c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
+		if run.Outcome == api.OutcomeLost { // The time of its end is unknown.
+			c.notef("run %s started on node %s at %s, and was lost", run.ID, run.Node, instantText(run.StartedAt))
+		} else {
+			c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
+		}
 		return run.ID, nil
 	}
 	if _, err := c.client.Job(ctx, c.job); err != nil {
@@ -179,7 +184,9 @@ func (c *jobLogs) explainNoRun(ctx context.Context) {
 		c.hintf("%s has no recent output: -run %s selects its newest recorded run", c.job, runs[len(runs)-1].ID)
 	case !why.RecordsFrom.IsZero():
 		c.hintf("%s: %s", c.job, lacksRecordsText(why.RecordsFrom))
-	default:
+	case c.nodeOnly || c.node != "":
 		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
+	default:
+		c.hintf("%s has not run yet", c.job)
 	}
 }

@@ -4,7 +4,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
+	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 func TestJobLogs(t *testing.T) {
@@ -55,11 +59,31 @@ func TestJobLogs(t *testing.T) {
 	if r := run(t, terminal, "job", "logs", "-raw", "colours"); r.out != raw {
 		t.Errorf("raw, to a terminal: %q", r.out)
 	}
-	run(t, env, "job", "logs", "new").expect(t, exitOK, nil, []string{"new has not run at " + server.URL + " yet"})
+	run(t, env, "job", "logs", "new").expect(t, exitOK, nil, []string{"new has not run yet"})
+	run(t, env, "job", "logs", "new", "-cluster=false").expect(t, exitOK, nil, []string{"new has not run at " + server.URL + " yet"})
 	run(t, env, "job", "logs", "cut").expect(t, exitFailed, []string{"one\n"}, []string{"cannot reach an agent"})
 	run(t, env, "job", "logs", "odd").expect(t, exitFailed, nil, []string{"the response is not from a yacron2 agent"})
 	run(t, env, "job", "logs", "nw").expect(t, exitFailed, nil, []string{`no job "nw", did you mean "new"?`})
 	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, exitMisuse, nil, []string{"are mutually exclusive"})
 	run(t, env, "job", "logs", "new", "-run=").expect(t, exitMisuse, nil, []string{"needs the ID"})
 	run(t, env, "job", "logs").expect(t, exitMisuse, nil, []string{"a job name is required"})
+}
+
+// status calls a job with a lost run failing, so -failed must find that run.
+func TestLogsOfALostRun(t *testing.T) {
+	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/runs" && slices.Contains(strings.Split(r.URL.Query().Get("status"), ","), api.OutcomeLost):
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, `{"runs": [{"job": "dump", "run": {"run_id": "7", "node": "a", "outcome": "lost", "started_at": "2026-03-01T02:00:00Z"}}]}`)
+		case r.URL.Path == "/jobs/dump/runs/7/logs":
+			w.Header().Set("Content-Type", "text/event-stream")
+			_, _ = io.WriteString(w, "event: line\ndata: {\"stream\": \"stdout\", \"line\": \"one\"}\n\nevent: end\ndata: {}\n\n")
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	t.Cleanup(server.Close)
+	run(t, map[string]string{envAddress: server.URL}, "job", "logs", "dump", "-failed").
+		expect(t, exitOK, []string{"one\n"}, []string{"run 7 started on node a at 2026-03-01 02:00:00Z, and was lost"})
 }
