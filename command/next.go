@@ -101,6 +101,11 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 		if err != nil {
 			return err
 		}
+		for _, j := range cfg.Jobs {
+			if *name == "" && j.DisabledReason != "" { // The file enables the job, so the reader expects it in the list.
+				c.warnf("%s is not listed, because %s", j.Name, j.DisabledReason)
+			}
+		}
 		return c.show(firings, nil, func() {
 			c.printOwed(ctx, *name)
 			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, each(firings, func(f firing) []string {
