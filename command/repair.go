@@ -47,9 +47,10 @@ The firings of a job run in order, and stop at the first new failure.
 runs. Their problems end, and the next failure is reported as usual.
 
 Exit codes:
-  0    all planned firings have succeeded, or with -dry-run
-  1    a firing has not succeeded, needs -lost, another host or another
-       command, or lacks records; or the plan was not confirmed
+  0    all planned firings have succeeded, or with -dry-run; the plan may have
+       left out paused or disabled jobs, and cancelled or manual runs
+  1    a firing has not succeeded, needs -lost, a decision or a different host,
+       or lacks records; or the plan was not confirmed
   2    invalid usage
   130  interrupted; the runs that have started continue`)
 	r := &repairing{command: c}
@@ -189,6 +190,9 @@ func (r *repairing) carryOut(ctx context.Context) error {
 			r.printf("Left undone: %s. The plan says why.\n", count(left, "firing"))
 		}
 		return exitCode(exitFailed)
+	}
+	if err == nil && planned == 0 && len(r.Plan.Work) > 0 {
+		r.printf("Nothing was changed. The plan says why.\n")
 	}
 	return err
 }

@@ -215,7 +215,7 @@ func TestRepairNeedsPausedForSkippedFirings(t *testing.T) {
 	day := w.await("why tick", `Latest +(\S+) (\S+Z): skipped`)
 	firing := day[1] + "T" + day[2]
 	repair := "repair -auto-approve -from " + firing + " -to " + firing
-	w.run(repair+" -paused").expect(t, exitOK, []string{"not repeated: the job is paused"}, nil)
+	w.run(repair+" -paused").expect(t, exitOK, []string{"not repeated: the job is paused", "Nothing was changed."}, nil)
 	w.run("resume tick").requireCode(t, exitOK)
 	w.run(repair).expect(t, exitOK, []string{"a pause has skipped it (add -paused)"}, nil)
 	w.run(repair+" -paused").expect(t, exitOK, []string{"catch up", "Repaired 1 of 1 firing."}, nil)
