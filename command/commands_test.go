@@ -144,7 +144,7 @@ func TestToken(t *testing.T) {
 	}
 	for _, args := range asking {
 		env := map[string]string{envAddress: server.URL}
-		run(t, env, args...).expect(t, exitFailed, nil, []string{"error: the agent requires a token", "hint: set " + envToken})
+		run(t, env, args...).expect(t, exitFailed, nil, []string{"error: the agent requires a token", "hint: set " + envToken, "if web.listen includes unix://"})
 		env[envToken] = "wrong"
 		run(t, env, args...).expect(t, exitFailed, nil, []string{"error: the agent does not accept this token"})
 		env[envToken] = "right"

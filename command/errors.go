@@ -105,7 +105,8 @@ func (c *command) explain(err error) *failure {
 	case api.CodeOf(err) == api.CodeLocalOnly:
 		return failf("%s", response.Message()).withHint("on the agent's machine, try sudo, or set -address to a unix socket in web.listen")
 	case response.StatusCode == http.StatusUnauthorized && c.token == "":
-		return failf("the agent requires a token").withHint("set %s or -token; root does not need a token on the agent's unix socket", envToken)
+		return failf("the agent requires a token").
+			withHint("set %s or -token; root does not need a token if web.listen includes unix://%s", envToken, packageSocket)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && c.job != "":

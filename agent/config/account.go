@@ -67,7 +67,8 @@ func (b *jobBuilder) account() {
 		b.disable(at, key, "only an agent that runs as root can run a job as "+quote(at.text), nil)
 		return
 	default:
-		b.fail(at.pos, key, key+" needs an agent that runs as root", "")
+		b.fail(at.pos, key, key+" needs an agent that runs as root",
+			"run this command as root; validate -bundle checks a directory of jobs for a different machine")
 		return
 	}
 	if !reflect.DeepEqual(&as, b.lastRunAs) {

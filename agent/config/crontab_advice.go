@@ -52,7 +52,7 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := r.schedules.parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; yacron2 1.2 required both to match",
+		r.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
 			"to require both day fields to match, write the job in a YAML or HCL file")
 	}
 }

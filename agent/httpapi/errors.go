@@ -116,7 +116,7 @@ func jobError(name string, err error) error {
 	case errors.Is(err, scheduler.ErrPausedEverywhere):
 		return conflict("job " + name + " is paused on all nodes: resume it on all of them, with scope=cluster or yacron2 resume")
 	case errors.Is(err, scheduler.ErrStopping):
-		return unavailable("the agent is stopping: start the job on another node")
+		return unavailable("the agent is stopping, and does not start any more jobs")
 	}
 	return err
 }
