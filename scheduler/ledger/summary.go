@@ -47,7 +47,8 @@ func (l *Ledger) Summary(job string) (summary []Entry) {
 // NewestOutage returns the success that has ended the newest outage among some entries, or nil.
 func NewestOutage(entries []*Entry) (end *history.Run) {
 	for _, e := range entries {
-		if e.WasProblem() && (end == nil || e.LaterSuccess.FinishedAt.After(end.FinishedAt)) {
+		hasEnded := e.WasProblem() || e.IsProblem && e.LaterSuccess != nil
+		if hasEnded && (end == nil || e.LaterSuccess.FinishedAt.After(end.FinishedAt)) {
 			end = e.LaterSuccess
 		}
 	}

@@ -91,6 +91,32 @@ func TestRecoveryNamesTheFiringsThatStayUndone(t *testing.T) {
 	})
 }
 
+func TestRecoveryOfRunAllDoesNotNameAnEarlierOutage(t *testing.T) {
+	playRepairShop(t, "single", func(s *repairShop) {
+		s.policy = leader
+		failAround := func(minute time.Duration) {
+			s.sleepUntil(minute - 5*time.Second)
+			s.broken.Store("j", true)
+			s.sleepUntil(minute + 5*time.Second)
+			s.broken.Clear()
+			s.sleepUntil(minute + 4*time.Minute)
+		}
+		job := scheduledJob("j", "* * * * *")
+		s.define(job)
+		failAround(3 * time.Minute)
+		earlier := len(s.received("onProblem"))
+		s.define(edited(job, object{"onMissed": "run-all"}))
+		failAround(10 * time.Minute)
+		s.sleepUntil(45 * time.Minute) // The recovery of a problem that has returned is held back.
+
+		sent := s.received("onProblem")[earlier:]
+		require.NotEmpty(s.t, sent, "messages about the second outage")
+		for _, message := range sent {
+			assert.NotContains(s.t, message.Text, s.minute(3), "a message about the second outage")
+		}
+	})
+}
+
 func TestUndoneFiringThatRetentionDropsIsReportedOnce(t *testing.T) {
 	testutil.Costly(t)
 	playRepairShop(t, "single", func(s *repairShop) {
