@@ -164,7 +164,7 @@ func StartResult(id string, err error) (api.Start, error) {
 	case failed:
 		answer.State, answer.Reason, answer.Code = api.StartFailed, notStarted.Reason, notStarted.Code
 	case errors.Is(err, context.DeadlineExceeded):
-		answer.State, answer.Reason = api.StartWaiting, "the job starts as soon as the runs that it replaces have ended"
+		answer.State, answer.Reason = api.StartWaiting, "the job has not started yet; with Replace, it first waits for the earlier runs to end"
 	case err != nil:
 		return answer, err
 	}
