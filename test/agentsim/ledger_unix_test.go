@@ -3,7 +3,10 @@
 package agentsim
 
 import (
+	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -54,6 +57,28 @@ func TestUndoneFiringOfRunAllOutlastsTheRecentHistory(t *testing.T) {
 		s.followAllAdvice()
 		assert.Equal(s.t, []string{"renamed@3"}, s.firingsStarted()[before:], "runs that the advice has started")
 		assert.Empty(s.t, s.problemCodes(), "problems after the repair")
+	})
+}
+
+func TestUndoneFiringOutlastsAnUnreadableArchive(t *testing.T) {
+	playRepairShop(t, "single", func(s *repairShop) {
+		s.policy = leader
+		s.define(edited(scheduledJob("j", "0,10,20,30,40,50 3-14 * * * * *"), object{"onMissed": "run-all"}))
+		s.broken.Store("j", true)
+		s.sleepUntil(3*time.Minute + 5*time.Second)
+		s.broken.Clear()
+		s.sleepUntil(15 * time.Minute)
+
+		archive := filepath.Join(s.victim.dataDir(), "archive.db")
+		s.victim.shutDown()
+		require.NoError(s.t, cmp.Or(os.Rename(archive, archive+".away"), os.Mkdir(archive, 0o700)))
+		s.victim.start()
+		sleep(3 * time.Minute)
+		s.victim.shutDown()
+		require.NoError(s.t, cmp.Or(os.Remove(archive), os.Rename(archive+".away", archive)))
+		s.victim.start()
+		sleep(2 * time.Minute)
+		assert.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems once the archive is back")
 	})
 }
 
