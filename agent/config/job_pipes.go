@@ -38,7 +38,8 @@ func (b *jobBuilder) shellOptions() {
 	if script != nil && script.Interpreter == nil {
 		line, key, hint = string(b.job.Files.File(script.Name).Content), "script", "correct the script, or name its interpreter in a #! line"
 	}
-	if line == "" || isCrontab || runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell) {
+	hasOtherShell := runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell)
+	if line == "" || isCrontab || hasOtherShell {
 		return
 	}
 	var err error

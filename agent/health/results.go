@@ -235,8 +235,10 @@ func (e *evaluator) hasRecovered(entry *ledger.Entry) bool {
 func (e *evaluator) addFailure(open []*ledger.Entry) (newest *ledger.Entry) {
 	for _, entry := range open {
 		// A failed manual run must not hide a stopped round, because the round needs a repair.
-		hidesRound := newest != nil && e.Chained && newest.HasFiring && !newest.GoesOn() && !entry.HasFiring
-		if entry.Failure != nil && !hidesRound {
+		followsStoppedRound := e.Chained && newest != nil && newest.HasFiring && !newest.GoesOn()
+		isManual := !entry.HasFiring
+		wouldHideRound := isManual && followsStoppedRound
+		if entry.Failure != nil && !wouldHideRound {
 			newest = entry
 		}
 	}
@@ -246,16 +248,26 @@ func (e *evaluator) addFailure(open []*ledger.Entry) (newest *ledger.Entry) {
 	f := e.failureOf(newest.Failure)
 	for _, entry := range open {
 		f.add(entry, entry.Failure != nil)
-		// A newer firing drops the retries of an older firing, except in a chain.
-		isFinal := !entry.GoesOn() || !e.Chained && entry.Last.Before(newest.First)
-		hasFailed := entry.Failure != nil && entry.Failure.Outcome != history.Lost && entry.Failure.RetryAt.IsZero()
-		f.IsAgain = f.IsAgain || entry != newest && entry.Failure != nil && (hasFailed || isFinal && entry.HasFiring)
+		if entry != newest && e.hasFailedPermanently(entry, newest) {
+			f.IsAgain = true
+		}
 	}
 	if retryIsLate := f.RetryAt.Add(DefaultGrace); retryIsLate.After(e.now) {
 		e.wakeAt(retryIsLate)
 	}
 	e.results.Failures = append(e.results.Failures, f)
 	return newest
+}
+
+// hasFailedPermanently reports whether an entry before the newest failure has failed, and gets no further attempt.
+func (e *evaluator) hasFailedPermanently(entry, newest *ledger.Entry) bool {
+	run := entry.Failure
+	if run == nil {
+		return false
+	}
+	wasLastAttempt := run.Outcome != history.Lost && run.RetryAt.IsZero()
+	retriesWereDropped := !e.Chained && entry.Last.Before(newest.First) // A newer firing drops them, except in a chain.
+	return wasLastAttempt || entry.HasFiring && (!entry.GoesOn() || retriesWereDropped)
 }
 
 // failureOf describes an unsuccessful run. The caller sets Failure.Work.

@@ -14,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/ledger"
-	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // This file collects the input of package ledger from the state of a chain and from the recent history. ledger_archive.go adds
@@ -196,22 +195,15 @@ func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain
 				j.Misses = append(j.Misses, &misses[k])
 			}
 		}
-		skips := slices.DeleteFunc(records.Annotations(scheduler.SkipKind, j.Name), func(n history.Annotation) bool { return n.At.Before(horizon) })
-		j.Skips = outcome.ReadSkips(src.host, skips)
-		if s.runs.alone {
-			j.Skips = s.ownSkips(skips)
+		for _, skip := range records.Annotations(scheduler.SkipKind, j.Name) {
+			belongs := s.runs.alone || history.PassesNodeFilter(src.host, skip.Node, skip.HostJob) // A single agent's host may be renamed.
+			if belongs && !skip.At.Before(horizon) {
+				j.Add(history.Record{Annotation: &skip})
+			}
 		}
 		j.Dismissals = s.Dismissals(status, src.host)
 	}
 	return &c
-}
-
-// ownSkips decodes the skips of an agent without a cluster. The annotations may contain earlier names of its host.
-func (s *snapshot) ownSkips(annotations []history.Annotation) (skips []outcome.Skip) {
-	for i := range annotations {
-		skips = append(skips, outcome.ReadSkips(annotations[i].Node, annotations[i:i+1])...)
-	}
-	return skips
 }
 
 // chainLedger is the ledger of the firings that can matter now.
@@ -244,12 +236,15 @@ func (s *snapshot) ledgerOf(src chainSource) *chainLedger {
 }
 
 func (s *snapshot) readLedger(src chainSource) *chainLedger {
-	mark := s.markOf(src).From
-	if s.hasOnlySuccesses(src) && (mark.IsZero() || !mark.Before(s.horizonOf(src))) {
+	mark, isClean := s.markOf(src).From, s.hasOnlySuccesses(src)
+	var horizon time.Time
+	if !isClean || !mark.IsZero() { // Most jobs are clean and have no mark, and need no horizon.
+		horizon = s.horizonOf(src)
+	}
+	if isClean && !mark.Before(horizon) {
 		s.outages.drop(src.key())
 		return nil
 	}
-	horizon := s.horizonOf(src)
 	c := s.recentChain(src, horizon)
 	l := &chainLedger{Ledger: ledger.Read(c), completeFrom: horizon}
 	if !l.Reach().Before(horizon) {
