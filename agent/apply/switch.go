@@ -24,8 +24,11 @@ type window struct {
 	mu    sync.Mutex
 	sets  []string // job-set IDs
 	until time.Time
+	// before is the last view with a quorum before the window, or nil. It shows the job sets of indirect workers, which
+	// are unknown while the voters disagree with those workers.
+	before *election.View
 
-	real, joined *election.View // the last argument and result of View
+	real, joined *election.View // the last argument and result of View in the window
 }
 
 // open adds job sets to the window, or begins a new window if the previous window has ended.
@@ -55,21 +58,36 @@ func (n *Node) View(v *election.View) *election.View { return n.window.view(time
 func (w *window) view(now time.Time, v *election.View) *election.View {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if now.After(w.until) || v == nil || !slices.Contains(w.sets, v.JobSetID()) {
+	if now.After(w.until) {
+		if v != nil && v.Quorate() {
+			w.before = v
+		}
+		return v
+	}
+	if v == nil || !slices.Contains(w.sets, v.JobSetID()) {
 		return v
 	}
 	if v != w.real {
 		w.real = v
-		w.joined = joined(v, w.sets)
+		w.joined = joined(v, w.before, w.sets)
 	}
 	return w.joined
 }
 
-// joined returns a copy of v in which all nodes whose job-set ID is in sets agree with each other.
-func joined(v *election.View, sets []string) *election.View {
+// joined returns a copy of v in which all nodes whose job-set ID is in sets agree with each other. An indirect worker also
+// counts if it had such an ID in the earlier view, which may be nil. Otherwise each confined worker would find no other worker
+// with its jobs during the switch, and all of them would try to take over at once.
+func joined(v, earlier *election.View, sets []string) *election.View {
 	s := v.State()
 	s.Peers = slices.Clone(s.Peers)
 	alike := map[string]bool{s.InstanceID: true}
+	if earlier != nil {
+		for _, p := range earlier.Peers() {
+			if p.Indirect && slices.Contains(sets, p.JobSetID) {
+				alike[p.InstanceID] = true
+			}
+		}
+	}
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		differs := p.Status == election.StatusSyncing || p.Status == election.StatusDrifted
@@ -98,5 +116,18 @@ func joined(v *election.View, sets []string) *election.View {
 		slices.Sort(p.MutualAgreeing)
 		p.MutualAgreeing = slices.Compact(p.MutualAgreeing)
 	}
+	s.Peers = withNewIndirectRows(s.Peers)
 	return election.NewView(s)
+}
+
+// withNewIndirectRows derives the rows of the indirect workers from the reports of the voters again.
+func withNewIndirectRows(peers []election.Peer) []election.Peer {
+	var indirect []election.IndirectWorker
+	for _, p := range peers {
+		if p.Indirect {
+			indirect = append(indirect, election.IndirectWorker{Name: p.NodeName, Tags: p.Tags, Confined: p.Confined})
+		}
+	}
+	direct := slices.DeleteFunc(peers, func(p election.Peer) bool { return p.Indirect })
+	return append(direct, election.IndirectPeers(indirect, direct)...)
 }

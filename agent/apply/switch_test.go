@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -68,5 +70,50 @@ func TestDifferentJobsAgreeOnlyDuringTheSwitch(t *testing.T) {
 	}
 	if w.close(now); w.view(now.Add(windowAfterCommit+time.Second), v) != v {
 		t.Error("a node that cannot switch never counts as drifted")
+	}
+}
+
+// viewOfLastWorker returns the view of the confined worker w2, which knows w1 only from the reports of the voter a.
+func viewOfLastWorker(voterSet, firstSet, ownSet string) *election.View {
+	tags := []string{"web"}
+	voter := election.Peer{
+		Host: "a", NodeName: "a", InstanceID: "a", JobSetID: voterSet, Status: election.StatusSyncing,
+		Members: []election.Member{
+			{NodeName: "a", InstanceID: "a", Agreed: true},
+			{NodeName: "w1", InstanceID: "w1", Tags: tags, Agreed: firstSet == voterSet},
+			{NodeName: "w2", InstanceID: "w2", Tags: tags, Agreed: ownSet == voterSet},
+		},
+	}
+	if ownSet == voterSet {
+		voter.Status = election.StatusAgreed
+	}
+	peers := []election.Peer{voter}
+	return election.NewView(election.State{
+		NodeName: "w2", InstanceID: "w2", JobSetID: ownSet, Tags: tags, Worker: true, Confined: true, ElectLeader: true, ConfiguredSize: 1, Rounds: 9,
+		Peers: append(peers, election.IndirectPeers([]election.IndirectWorker{{Name: "w1", Tags: tags, Confined: true}}, peers)...),
+	})
+}
+
+func TestWindowKeepsAnIndirectOwner(t *testing.T) {
+	t.Parallel()
+	const old, next, other = "v1:old", "v1:new", "v1:other"
+	for name, c := range map[string]struct {
+		before []*election.View
+		during *election.View
+		want   string
+	}{
+		"the voter switches first":  {[]*election.View{viewOfLastWorker(old, old, old)}, viewOfLastWorker(next, old, old), "w1"},
+		"the owner switches first":  {[]*election.View{viewOfLastWorker(old, old, old)}, viewOfLastWorker(old, next, old), "w1"},
+		"the owner switches last":   {[]*election.View{viewOfLastWorker(old, old, old)}, viewOfLastWorker(next, old, next), "w1"},
+		"the window opens late":     {[]*election.View{viewOfLastWorker(old, old, old), viewOfLastWorker(next, old, old)}, viewOfLastWorker(next, old, next), "w1"},
+		"w1 has had different jobs": {[]*election.View{viewOfLastWorker(old, other, old)}, viewOfLastWorker(next, other, next), "w2"},
+	} {
+		var w window
+		now := time.Now()
+		for _, v := range c.before {
+			w.view(now, v)
+		}
+		w.open(now, old, next)
+		assert.Equal(t, c.want, w.view(now, c.during).Among(election.Selector{"web"}).Leader(), "owner if %s", name)
 	}
 }
