@@ -131,7 +131,7 @@ func (n *Node) check(v version, archive []byte, from string) Reply {
 		return r
 	}
 	r.JobSetID = cfg.JobSetID
-	if len(cfg.Jobs) <= maxSums {
+	if len(cfg.Jobs) <= maxSums && !cfg.Role.Worker { // Only the jobs of voters are compared.
 		r.Sums = config.Sums(cfg.Jobs)
 	}
 	if !v.DryRun {
