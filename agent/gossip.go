@@ -72,6 +72,7 @@ func (b *gossipBackend) Stop(ctx context.Context) error {
 func (b *gossipBackend) RosterState() roster.Cluster {
 	v := b.View()
 	c := roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+	c.JobSet = func(peer string) string { return v.PeersNamed(peer)[0].JobSetID }
 	if v.Confined() {
 		c.Hints = b.RosterHints()
 	}

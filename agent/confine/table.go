@@ -117,7 +117,7 @@ var (
 		"knows_large_rosters": ignore,
 		"listed_in":           allow,
 		"leave":               allow, // It removes the sender alone.
-		"job_set":             allow,
+		"job_set":             ignore,
 		"as_worker":           allow,
 		"join":                allow, // It repeats a join that was interrupted.
 		"body":                allowParts(section{}),

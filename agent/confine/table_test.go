@@ -144,7 +144,7 @@ func TestMembersRequestChangesOnlyItsSender(t *testing.T) {
 	body, err := json.Marshal(all)
 	testutil.Must(t, err)
 
-	const want = `{"as_worker":1,"body":{},"job_set":1,"join":1,"leave":1,"listed_in":1,"program":1,"protocol":1}`
+	const want = `{"as_worker":1,"body":{},"join":1,"leave":1,"listed_in":1,"program":1,"protocol":1}`
 	if got, err := MembersRequest("web1", body); err != nil || string(got) != want {
 		t.Errorf("got %s, %v", got, err)
 	}

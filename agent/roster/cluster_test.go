@@ -52,6 +52,7 @@ func (f *testCluster) cluster(name string) Cluster {
 	peers, _ := f.connected.Load(name)
 	c.Connected, _ = peers.([]string)
 	c.Agreed = c.Connected
+	c.JobSet = func(peer string) string { return "jobs of " + peer }
 	for _, peer := range c.Connected {
 		c.Hints[peer] = fmt.Sprint("hint ", f.hint.Load())
 	}

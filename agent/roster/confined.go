@@ -8,8 +8,6 @@ import (
 	"io"
 
 	"golang.org/x/time/rate"
-
-	"github.com/yacron2/yacron2/election"
 )
 
 // This file contains the voters' side of the exchange with a confined worker. The worker's side is in extract.go.
@@ -60,9 +58,6 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 
 	n.absences.restart(from.Key) // "join -if-needed" has asked, and the agent may be about to start.
 	n.recordVersion(from.Key, request)
-	if election.Printable(request.JobSet, maxName) {
-		n.contacts.update(from.Key, func(r *result) { r.jobSet = request.JobSet })
-	}
 	answer.Roster = s.Roster.extract(from.Key)
 	answer.JobSet = s.JobSet
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -75,6 +76,25 @@ func TestConfinedWorkerAsksOnlyAfterAHint(t *testing.T) {
 		assert.Len(t, seat.Confined, 1, "confined workers that the worker knows")
 		assert.Len(t, seat.Peers, 3, "peers of the worker")
 		assert.Equal(t, []string{"web"}, seat.Role.Tags, "tags of the worker after the hint")
+	})
+}
+
+func TestNewJobsOfAConfinedWorkerNeedNoExchange(t *testing.T) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
+		f.connect("w", "a", "b", "c")
+		f.connect("a", "b", "c", "w")
+		w := f.run(f.add("w", Terms{}))
+		pass(time.Minute)
+		before := f.workerDials.Load()
+		w.Configure(Options{Node: "w", Confined: true, JobSet: "other jobs"})
+		pass(time.Minute)
+		assert.Equal(t, before, f.workerDials.Load(), "connections that the worker has opened")
+
+		jobSets := func(n *Node) []string {
+			return lists.Map(n.Status().Members, func(m MemberStatus) string { return m.JobSet })
+		}
+		assert.Equal(t, []string{"jobs", "jobs", "jobs", "jobs of w"}, jobSets(f.a), "job sets according to a voter")
+		assert.Equal(t, []string{"jobs of a", "jobs of b", "jobs of c", "other jobs"}, jobSets(w), "job sets according to the worker")
 	})
 }
 

@@ -228,7 +228,6 @@ func (n *Node) describe(m *message, to *Member) {
 		return
 	}
 	if s.Confined {
-		m.JobSet = s.JobSet
 		m.ListedIn = s.listedIn()
 		return
 	}

@@ -61,6 +61,8 @@ type Cluster struct {
 	Agreed    []string // the names of the voters that agree with this node, and confirm the agreement
 	Connected []string // the names of the peers that answer
 	Store     register.Members
+	// JobSet returns the job-set ID of a peer in Connected.
+	JobSet func(peer string) string
 	// Hints is set on a confined worker, and contains a string for each connected voter. The string changes whenever
 	// the worker's extract of the roster may have changed.
 	Hints map[string]string
@@ -176,6 +178,9 @@ func (n *Node) configure(o Options) {
 		n.setting = n.cfg.Settings.Keep(store.RosterSetting, keeper{n})
 	}
 	n.state.Store(&s)
+	if o.Confined {
+		o.JobSet = before.JobSet // Gossip tells the voters, which saves a connection to each of them.
+	}
 	if o != before.Options || s.self != before.self {
 		n.contacts.reset()
 		n.Changed()

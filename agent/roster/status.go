@@ -91,7 +91,9 @@ func (n *Node) Status() (out Status) {
 		if m.Key == s.self {
 			status.Version = version.Version
 		}
-		if r.roster != nil || m.Confined && connected[m.Name] {
+		if connected[m.Name] && (m.Confined || s.Confined) { // These members exchange no roster when their jobs change.
+			status.JobSet = cluster.JobSet(m.Name)
+		} else if r.roster != nil {
 			status.JobSet = r.jobSet
 		}
 		missingFromStore := store.Version > 0 && !slices.Contains(store.Nodes, m.Name)
