@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/drain"
@@ -131,6 +132,7 @@ type backends struct {
 	drains     *drain.List
 	readiness  *readiness.Monitor
 	metrics    *metrics.Metrics
+	applied    *apply.Node
 	jobStatus  func(job string) (scheduler.JobStatus, bool)
 }
 

@@ -128,6 +128,7 @@ func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 		Distribution:    cluster.Distribution,
 		Serve:           b.replicator.Serve,
 		Met:             b.replicator.Met,
+		Effective:       b.applied.View,
 		Guard:           b.guard,
 		Metrics:         b.metrics.Sink,
 		Logger:          b.logs.Root,

@@ -124,7 +124,7 @@ func (a *Agent) wireCluster() {
 
 	a.backends = &backends{
 		base: a.base, history: a.history, membership: a.membership, replicator: a.replicator,
-		guard: a.guard, drains: a.drains, readiness: a.readiness, metrics: a.metrics, jobStatus: a.dispatcher.Job,
+		guard: a.guard, drains: a.drains, readiness: a.readiness, metrics: a.metrics, applied: a.applied, jobStatus: a.dispatcher.Job,
 	}
 	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,

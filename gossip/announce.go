@@ -123,7 +123,9 @@ func (a *announcer) to(instance string, version uint64) {
 	switch {
 	case s == nil:
 	case s.duplex: // memberlist does not run over this session
-		s.send(append([]byte{msgUser}, message...))
+		if !s.announced.Swap(true) && !s.send(append([]byte{msgUser}, message...)) {
+			s.announced.Store(false)
+		}
 	default:
 		_ = a.members.SendBestEffort(&memberlist.Node{Name: instance, Addr: labelIP(instance), Port: labelPort}, message)
 	}

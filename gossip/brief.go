@@ -153,20 +153,18 @@ func checksum(data []byte) string {
 
 // answerState answers a request of typeState.
 func (m *Manager) answerState(s *session, q *request) *response {
+	s.announced.Store(false) // This comes first, so that any later change is announced.
 	if s.checkpoint == nil {
-		r := &response{State: m.publisher.stateJSON(0)}
-		return r.unlessKnown(q.Known)
+		own, _ := m.table.reportSince(0)
+		own.SummariesOmitted = true
+		return stateResponse(own, nil, q.Known)
 	}
 	b, before := m.fetchBriefing(s)
 	if r := m.replica; r != nil && !slices.Equal(before.brief.Keys, b.brief.Keys) {
 		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers the states of the worker's new jobs.
 	}
 
-	state, err := b.state.encode()
-	if err != nil {
-		return &response{Error: err.Error()}
-	}
-	r := (&response{State: state, Brief: &b.brief}).unlessKnown(q.Known)
+	r := stateResponse(b.state, &b.brief, q.Known)
 	r.Pool = b.pool.changesFor(q.Pool, before.pool)
 	return r
 }
@@ -177,9 +175,15 @@ func (r *response) stateSum() string {
 	return checksum(data)
 }
 
-// unlessKnown shortens an answer that the peer already has.
-func (r *response) unlessKnown(sum string) *response {
-	if sum == r.stateSum() {
+// stateResponse returns an answer with a state and a brief, which may be nil. The answer is shortened if its stateSum is
+// known, because the peer then has it already.
+func stateResponse(state wireState, b *brief, known string) *response {
+	encoded, err := state.encode()
+	if err != nil {
+		return &response{Error: err.Error()}
+	}
+	r := &response{State: encoded, Brief: b}
+	if known == r.stateSum() {
 		return &response{Unchanged: true}
 	}
 	return r

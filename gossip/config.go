@@ -74,6 +74,9 @@ type Config struct {
 	// Met is called after the first exchange on each new session, even if the peer's process is the same as before. A
 	// confined worker also calls it when a voter changes the worker's jobs. It must not block, and may be nil.
 	Met func(instance string)
+	// Effective returns the view by which the jobs are assigned, so that the log does not report a loss of the quorum that
+	// has no effect. If it is nil, the Manager's own view is used.
+	Effective func(*election.View) *election.View
 
 	// Voter remembers the process's votes. If it is nil, the votes are forgotten when the Manager stops.
 	Voter *Voter
@@ -128,6 +131,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Met == nil {
 		c.Met = func(string) {}
+	}
+	if c.Effective == nil {
+		c.Effective = func(v *election.View) *election.View { return v }
 	}
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext

@@ -61,14 +61,8 @@ func (l *link) tryExchange() error {
 	l.observeExchange(time.Since(began))
 	l.failed = 0
 	l.outages.exchanged()
+	l.writeRow()
 	known := l.known
-	if l.m.isWorker(l.name) || l.m.isWorker(l.m.cfg.NodeName) {
-		known.report.JobSetID = l.m.table.translate(known.report.JobSetID, known.appliedID)
-	}
-	if r := &known.report; len(r.RanRebootJobs) > 0 {
-		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
-	}
-	l.m.table.succeed(l.row, s.instance, known, l.round != nil)
 	if known.brief != nil {
 		l.setBystander(s, known.brief.Bystander)
 	}
@@ -77,7 +71,8 @@ func (l *link) tryExchange() error {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
 	}
-	if known.summariesOmitted {
+	summariesCanWait := l.toConfined() && !first && l.round == nil && !l.summariesAreOld()
+	if known.summariesOmitted && !summariesCanWait {
 		l.fetchSummaries(s)
 	}
 	hasOtherJobs := briefBefore != nil && known.brief != nil && !slices.Equal(briefBefore.Keys, known.brief.Keys)
@@ -86,6 +81,18 @@ func (l *link) tryExchange() error {
 	}
 	l.endRound()
 	return nil
+}
+
+// writeRow compares the known state with this node's jobs, and records the result.
+func (l *link) writeRow() {
+	known := l.known
+	if l.m.isWorker(l.name) || l.m.isWorker(l.m.cfg.NodeName) {
+		known.report.JobSetID = l.m.table.translate(known.report.JobSetID, known.appliedID)
+	}
+	if r := &known.report; len(r.RanRebootJobs) > 0 {
+		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
+	}
+	l.m.table.succeed(l.row, l.session.instance, known, l.round != nil)
 }
 
 // updateKnown brings the known state up to date, in the cheapest way that works.

@@ -49,6 +49,7 @@ type link struct {
 	checkpoint    *checkpoint
 	arrivals      chan arrival
 	refusedTooOld chan struct{}
+	rewrite       chan struct{} // this node's jobs have changed, so the row must be written again
 
 	bystander atomic.Bool // see setBystander
 	compared  time.Time   // when rounds.check last asked for the peer's clock; used only by that function
@@ -203,6 +204,9 @@ func (l *link) serve(ctx context.Context) error {
 			return context.Cause(l.session.ctx)
 		case <-l.compare:
 			l.compareClock(l.session)
+			continue
+		case <-l.rewrite:
+			l.writeRow()
 			continue
 		case <-l.want:
 			if due == nil {

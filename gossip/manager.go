@@ -259,9 +259,17 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 // SetJobSet replaces the job set, as a reload does, and notifies the peers.
 func (m *Manager) SetJobSet(set JobSet) {
 	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(set.ID) })
-	m.table.update(func(s *ownState) { s.JobSetID, s.appliedID, s.NoSharedJobs = set.ID, set.AppliedID, set.Empty })
+	var before JobSet
+	m.table.update(func(s *ownState) {
+		before = JobSet{s.JobSetID, s.appliedID, s.NoSharedJobs}
+		s.JobSetID, s.appliedID, s.NoSharedJobs = set.ID, set.AppliedID, set.Empty
+	})
 	for _, l := range m.links() {
-		notify.Send(l.want)
+		if !l.toConfined() {
+			notify.Send(l.want)
+		} else if set != before {
+			notify.Send(l.rewrite) // The worker announces its own changes, so a whole fleet need not be asked.
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 				l.checkpoint = newCheckpoint(m.cfg.Guard, name)
 				l.arrivals = make(chan arrival)
 				l.refusedTooOld = make(chan struct{}, 1)
+				l.rewrite = make(chan struct{}, 1)
 			}
 		}
 		links[i], rows[i] = l, l.row

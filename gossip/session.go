@@ -87,6 +87,7 @@ type session struct {
 	paired    atomic.Bool // the packet stream has been opened; only one is allowed
 	storing   atomic.Bool // the store's stream has been opened; only one is allowed
 	comparing atomic.Bool // the peer's clock is being measured
+	announced atomic.Bool // on a duplex session: the peer will ask for the state, so it needs no further announcement
 
 	lastSlowPong atomic.Pointer[time.Time]
 

@@ -81,7 +81,7 @@ func (w *watcher) logChanges(v *election.View) {
 	w.logPeers(v)
 	w.logConflicts(v)
 	if v.ElectLeader() {
-		w.logElection(v)
+		w.logElection(w.m.cfg.Effective(v))
 	}
 }
 

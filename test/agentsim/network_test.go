@@ -119,6 +119,7 @@ func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	if l == nil || !l.IsOpen() || m.alive.Err() != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
+	m.dials.Add(1)
 	return countedConn{l.Connect(m.endTowards(l.on.node), l.on.endTowards(m.node)), &m.bytesRead}, nil
 }
 

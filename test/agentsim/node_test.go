@@ -41,7 +41,8 @@ type node struct {
 
 	defaultDir string // its default data directory, if the setup is volatile; "": none
 
-	bytesRead atomic.Int64 // from the connections that it has opened
+	dials     atomic.Int64 // counts the connections that it has opened to other nodes
+	bytesRead atomic.Int64 // from those connections
 
 	// These are for its invitation.
 	confined    bool

@@ -167,3 +167,21 @@ func TestApplyCostsABystanderTheSameInALargerPool(t *testing.T) {
 	assert.Less(t, manyBytes, fewBytes*5/4, "bytes that a bystander receives")
 	assert.Equal(t, fewPeers, manyPeers, "pool peers in the view of a bystander")
 }
+
+func TestApplyDoesNotDisturbABystander(t *testing.T) {
+	testutil.Costly(t)
+	const jobs = `jobs: [{name: sitemap, schedule: manual, command: '%d', nodes: [web]}]`
+	playAppliedPool(t, 4, func(p *pool) {
+		p.voters[0].applyJobs(fmt.Sprintf(jobs, 1))
+		sleep(90 * time.Second)
+		bystander := p.workers[3]
+		dials := bystander.dials.Load()
+		p.locked(p.log.Reset)
+
+		p.voters[0].applyJobs(fmt.Sprintf(jobs, 2))
+		sleep(30 * time.Second)
+		assert.EqualValues(p.t, 2, get[api.ApplyStatus](bystander, "/apply").Nodes[0].Version, "version of the bystander")
+		assert.Equal(p.t, dials, bystander.dials.Load(), "connections that the bystander has opened")
+		assert.False(p.t, p.hasLogged("quorum lost"), "no node should report a loss of the quorum")
+	})
+}
