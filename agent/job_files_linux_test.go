@@ -42,7 +42,7 @@ func TestOpenRoundGetsTheEditedScript(t *testing.T) {
 func TestJobIsStoppedWithoutItsCopy(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, "node-a", "jobs: [{name: export, schedule: '@yearly', script: export.sh}]\n", "",
-		map[string]string{"export.sh": "true"}, func(o *Options) { o.copyDirs = []string{os.DevNull} })
+		map[string]string{"export.sh": "true"}, func(o *Options) { o.CopyDirs = []string{os.DevNull} })
 	testutil.Await(t, "the job is stopped", func() bool {
 		job, err := a.client.AllNodes().Job(t.Context(), "export")
 		stopped := job.Health.Condition(api.ConditionStopped)

@@ -55,11 +55,12 @@ type Options struct {
 
 	// Machine replaces the host in a simulation; nil otherwise.
 	Machine Machine
+	// CopyDirs replaces jobfiles.DefaultParents, unless it is nil.
+	CopyDirs []string
 
 	// For tests:
 	now        func() time.Time                // the wall clock that peers see; nil means the real clock
 	wrapAPI    func(http.Handler) http.Handler // optional
-	copyDirs   []string                        // replaces jobfiles.DefaultParents
 	maxStreams int                             // the limit on open event streams; 0 means the default
 }
 
@@ -71,13 +72,10 @@ func (o Options) rosterDialer() roster.Dialer {
 	return o.Machine.Dial
 }
 
-// copyParents returns the directories for the copies of the jobs' files. A simulated machine has none.
+// copyParents returns the directories for the copies of the jobs' files. A simulated machine has no default.
 func (o Options) copyParents() []string {
-	if o.Machine != nil {
-		return nil
-	}
-	if o.copyDirs != nil {
-		return o.copyDirs
+	if o.Machine != nil || o.CopyDirs != nil {
+		return o.CopyDirs
 	}
 	return jobfiles.DefaultParents()
 }

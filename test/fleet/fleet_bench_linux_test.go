@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
-// BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 30 minutes.
+// BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 16 minutes.
 func BenchmarkFleet(b *testing.B) {
 	for size := range strings.SplitSeq(cmp.Or(os.Getenv("YACRON2_FLEET"), "1000"), ",") {
 		workers, err := strconv.Atoi(size)
@@ -26,10 +27,9 @@ func BenchmarkFleet(b *testing.B) {
 }
 
 const (
-	// warmUpPerWorker is the time for starting one worker. It allows for the last rack of a large fleet, which competes with
-	// the running racks for the processors. A further minute allows for the first runs of the frequent jobs.
-	warmUpPerWorker = 750 * time.Millisecond
-	// steadyTime covers each job that runs more often than hourly. It ends before the top of the hour.
+	// warmUpPerWorker is the usual time for starting one worker. A further minute allows for the first runs of the frequent jobs.
+	warmUpPerWorker = 200 * time.Millisecond
+	// steadyTime covers each job that runs more often than hourly.
 	steadyTime = 5 * time.Minute
 	// quietSecond is a time within each minute at which the runs of that minute have been recorded.
 	quietSecond = 45 * time.Second
@@ -42,15 +42,22 @@ func (f *fleet) measure() {
 	f.apply(1)
 	f.report("start-s", f.timeOf("starting", f.startWorkers).Seconds(), 0)
 
-	steadyFrom := f.top.Add(quietSecond - time.Minute - steadyTime)
-	require.Positive(f.b, time.Until(steadyFrom), "the time left after the start: this machine needs a smaller FLEET")
-	testcluster.SleepUntil(steadyFrom)
+	// The steady state comes before the top of the hour, unless the start has left too little time for it.
+	beforeTop := f.top.Add(quietSecond - time.Minute)
+	from, periods := beforeTop.Add(-steadyTime), []func(){f.measureSteadyCosts, f.measureTopOfHour}
+	if time.Until(from) < time.Minute/2 {
+		from = beforeTop
+		slices.Reverse(periods)
+	}
+	require.Positive(f.b, time.Until(from), "the time left after the start: this machine needs a smaller FLEET")
+	testcluster.SleepUntil(from)
 	historyBefore := f.historySize()
-	f.measureSteadyCosts(steadyFrom.Add(steadyTime))
-	f.measureTicks("top", func() { testcluster.SleepUntil(f.top.Add(time.Minute + quietSecond)) })
+	for _, measure := range periods {
+		measure()
+	}
 	f.measureStatus()
-	runs := f.measureAudit(steadyFrom)
-	f.report("history-B/run", float64(f.historySize()-historyBefore)/float64(runs), 0)
+	runs := f.measureAudit(from)
+	f.report("history-B/run", float64(f.historySize()-historyBefore)/float64(runs), 700)
 	f.measureIncidents()
 	f.report("peak-rss-MB", float64(f.voters[1].PeakRSS())/1e6, 0)
 	f.report("stop-s", f.timeOf("stopping the leader", f.voters[0].Stop).Seconds(), 0)
@@ -74,18 +81,23 @@ func (f *fleet) timeOf(name string, step func()) time.Duration {
 	return time.Since(began)
 }
 
-func (f *fleet) measureSteadyCosts(end time.Time) {
+func (f *fleet) measureSteadyCosts() {
 	leader := f.voters[0]
 	cpu, written := leader.CPU(), leader.DiskWrites()
-	plain, pooled := f.trafficOf(plainHost), f.trafficOf(pooledHost)
-	took := f.timeOf("steady state", func() { testcluster.SleepUntil(end) })
+	plain, pooled := f.meter(plainHost), f.meter(pooledHost)
+	took := f.timeOf("steady state", func() { testcluster.SleepUntil(time.Now().Add(steadyTime)) })
 
 	days := took.Hours() / 24
-	f.report("cpu-%", 100*(leader.CPU()-cpu).Seconds()/took.Seconds(), 15)
+	f.report("cpu-%", 100*(leader.CPU()-cpu).Seconds()/took.Seconds(), 5)
 	f.report("private-MB", float64(leader.DataRSS())/1e6, 450)
-	f.report("written-GB/day", float64(leader.DiskWrites()-written)/1e9/days, 0)
-	f.report("worker-MB/day", float64(f.trafficOf(plainHost)-plain)/1e6/days, 25)
-	f.report("pooled-worker-MB/day", float64(f.trafficOf(pooledHost)-pooled)/1e6/days, 0)
+	f.report("written-GB/day", float64(leader.DiskWrites()-written)/1e9/days, 15)
+	f.report("worker-MB/day", plain(ipBytes)/1e6/days, 25)
+	f.report("pooled-worker-MB/day", pooled(ipBytes)/1e6/days, 0)
+}
+
+// measureTopOfHour ends at the quiet second of the following minute.
+func (f *fleet) measureTopOfHour() {
+	f.measureTicks("top", 0, func() { testcluster.SleepUntil(f.top.Add(time.Minute + quietSecond - aftermath - grace)) })
 }
 
 // measureStatus uses a voter that does not lead, as the next two functions do.
@@ -125,14 +137,22 @@ func (f *fleet) historySize() int64 {
 	return node.Disk.Used
 }
 
+// measureApply changes one script. The costs include the ordinary work that the nodes do meanwhile.
+func (f *fleet) measureApply() {
+	leader := f.voters[0]
+	leaderCPU, workerCPU, traffic := leader.CPU(), f.workerCPU(), f.meter(plainHost)
+	f.apply(2)
+	f.awaitAgreement(0)
+	f.report("apply-leader-cpu-s", (leader.CPU() - leaderCPU).Seconds(), 0)
+	f.report("apply-worker-cpu-ms", (f.workerCPU()-workerCPU).Seconds()*1000, 0)
+	f.report("apply-fetched-kB", traffic(receivedBytes)/1e3, 0)
+}
+
 func (f *fleet) measureIncidents() {
-	f.measureTicks("apply", func() {
-		f.apply(2)
-		f.awaitAgreement(0)
-	})
+	f.measureTicks("apply", 30, f.measureApply)
 
 	leader := f.voters[0]
-	f.measureTicks("kill", func() {
+	f.measureTicks("kill", 0, func() {
 		leader.Kill()
 		testcluster.SleepUntil(time.Now().Add(3 * tickEvery))
 		leader.Start()
@@ -140,7 +160,7 @@ func (f *fleet) measureIncidents() {
 	})
 
 	lost := f.racks[0]
-	f.measureTicks("loss", func() {
+	f.measureTicks("loss", 0, func() {
 		require.NoError(f.b, lost.process.Freeze()) // As after a power cut, its connections stay open.
 		f.awaitAgreement(len(lost.hosts))
 		kill(lost.process)
@@ -149,11 +169,13 @@ func (f *fleet) measureIncidents() {
 	})
 }
 
-// measureTicks reports how the job "tick" fares during an incident, and shortly after it.
-func (f *fleet) measureTicks(incident string, during func()) {
-	const aftermath, grace = 3 * tickEvery, 2 * tickEvery
+// The ticks in the aftermath of an incident count too. The last of them gets the grace to start.
+const aftermath, grace = 3 * tickEvery, 2 * tickEvery
+
+// measureTicks reports how many seconds an incident takes, and how the job "tick" fares during it and shortly after it.
+func (f *fleet) measureTicks(incident string, goal float64, during func()) {
 	began := time.Now()
-	f.report(incident+"-s", f.timeOf(incident, during).Seconds(), 0)
+	f.report(incident+"-s", f.timeOf(incident, during).Seconds(), goal)
 	end := time.Now().Add(aftermath)
 	testcluster.SleepUntil(end.Add(grace))
 

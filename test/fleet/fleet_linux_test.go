@@ -107,6 +107,15 @@ func (f *fleet) size() (workers int) {
 	return workers
 }
 
+// workerCPU returns the processor time that the average worker has used since its rack started.
+func (f *fleet) workerCPU() time.Duration {
+	var total time.Duration
+	for _, r := range f.racks {
+		total += testcluster.CPU(f.b, r.process.Cmd.Process.Pid)
+	}
+	return total / time.Duration(f.size())
+}
+
 // rackScript gives a rack its own /run in memory, as a real host has. Each run creates a directory there, and a thousand
 // workers would otherwise wait for the lock of one directory on a disk.
 const rackScript = `mount -t tmpfs none /run && exec nice -n 3 "$0" "$@"`
@@ -174,8 +183,11 @@ func (f *fleet) startWorkers() {
 
 func (f *fleet) apply(version int) {
 	dir := filepath.Join(f.dir, "jobs")
-	f.write(filepath.Join(dir, "jobs.yaml"), testcluster.Jobs(f.sharedJobs(version)...))
+	f.write(filepath.Join(dir, "jobs.yaml"), testcluster.Jobs(f.sharedJobs()...))
 	f.write(filepath.Join(dir, "alerts.yaml"), f.alerts)
+	for path, text := range shippedFiles(version) {
+		f.write(filepath.Join(dir, path), text)
+	}
 	f.voters[0].MustCommand("apply", "-key", f.key, "-auto-approve", dir)
 	f.applied = true
 }

@@ -2,6 +2,9 @@ package fleet
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/test/lib/testcluster"
@@ -48,9 +51,9 @@ func (w workload) ownJobs() (jobs []testcluster.Job) {
 	return jobs
 }
 
-// sharedJobs returns the 30 applied jobs. One of them differs from one version to the next. The Leader jobs have
-// Forbid without lostAfter, so they wait for the runs of hosts that do not answer.
-func (w workload) sharedJobs(version int) []testcluster.Job {
+// sharedJobs returns the 30 applied jobs. The Leader jobs have Forbid without lostAfter, so they wait for the runs of
+// hosts that do not answer.
+func (w workload) sharedJobs() []testcluster.Job {
 	const (
 		leader, everyNode = "Leader", "EveryNode"
 		web, db, batch    = "nodes: [web]\n", "nodes: [db]\n", "nodes: [batch]\n"
@@ -62,7 +65,7 @@ func (w workload) sharedJobs(version int) []testcluster.Job {
 		job("sitemap", w.hourly(0), leader, web),
 		job("vacuum", w.hourly(0), leader, db),
 		job("reindex", w.daily(0), leader, batch),
-		job("inventory", w.hourly(0), everyNode, fmt.Sprint(allTags, "executionTimeout: ", 600+version)),
+		job("inventory", w.hourly(0), everyNode, allTags),
 		job("rotate-logs", w.daily(0), everyNode, ""),
 		job("purge-sessions", w.everyFiveMinutes(), everyNode, web+"splay: 4m"),
 		job("cert-check", w.daily(0), everyNode, web),
@@ -80,11 +83,40 @@ func (w workload) sharedJobs(version int) []testcluster.Job {
 	}
 	for i := range jobs {
 		jobs[i].More = fmt.Sprintf("labels: {team: t%d}\n%s", i%teams, jobs[i].More)
+		if name := jobs[i].Name; slices.Contains(scriptedJobs, name) {
+			jobs[i].Script = "scripts/" + name + ".sh"
+			jobs[i].More = fmt.Sprintf("files: [scripts/lib.sh, 'data/%s/*']\n%s", name, jobs[i].More)
+		}
 		if jobs[i].Policy == leader && jobs[i].Name != "tick" { // Forbid would skip the ticks that follow a late one.
 			jobs[i].More = "concurrencyPolicy: Forbid\n" + jobs[i].More
 		}
 	}
 	return jobs
+}
+
+// scriptedJobs are the shared jobs that have a script and four files instead of a command.
+var scriptedJobs = []string{"inventory", "sitemap", "vacuum", "reindex", "cert-check", "db-backup", "scratch-clean", "updates", "report-8", "report-9"}
+
+// shippedFiles returns the 41 scripts and files of a version by their paths. They have 3 kB each. Only the script of
+// "inventory", which all workers run, differs from one version to the next.
+func shippedFiles(version int) map[string]string {
+	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // Each version must get the same texts.
+	text := func() string {
+		var lines strings.Builder
+		for lines.Len() < 3000 {
+			fmt.Fprintf(&lines, "limit_%d=%x # the default for all hosts\n", random.IntN(1000), random.Uint64())
+		}
+		return lines.String()
+	}
+	files := map[string]string{"scripts/lib.sh": text()}
+	for _, name := range scriptedJobs {
+		files["scripts/"+name+".sh"] = "#!/bin/sh\n" + text()
+		for i := range 3 {
+			files[fmt.Sprintf("data/%s/%d.conf", name, i)] = text()
+		}
+	}
+	files["scripts/inventory.sh"] += fmt.Sprintln("echo version", version)
+	return files
 }
 
 // teams is the number of labels among the shared jobs.

@@ -88,7 +88,7 @@ func newAgent(host string) (*agent.Agent, error) {
 	retrier := new(reloadRetrier)
 	retrier.agent, err = agent.New(agent.Options{
 		ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: io.MultiWriter(log, retrier),
-		Machine: machine{host: filepath.Base(host)},
+		Machine: machine{host: filepath.Base(host)}, CopyDirs: []string{"/run"},
 	})
 	return retrier.agent, err
 }

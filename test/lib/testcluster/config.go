@@ -124,6 +124,7 @@ type Job struct {
 	After    string // the job before it in its chain; it has no schedule then
 	Policy   string // "" leaves clusterPolicy out
 	Command  string // for the shell
+	Script   string // replaces Command
 	More     string // additional keys, one per line, without indentation
 }
 
@@ -144,7 +145,11 @@ func Jobs(jobs ...Job) string {
 		} else {
 			fmt.Fprintf(&b, "    schedule: %s\n", strconv.Quote(j.Schedule))
 		}
-		fmt.Fprintf(&b, "    command: %s\n", strconv.Quote(j.Command))
+		if j.Script != "" {
+			fmt.Fprintf(&b, "    script: %s\n", strconv.Quote(j.Script))
+		} else {
+			fmt.Fprintf(&b, "    command: %s\n", strconv.Quote(j.Command))
+		}
 		if j.Policy != "" {
 			fmt.Fprintf(&b, "    clusterPolicy: %s\n", j.Policy)
 		}

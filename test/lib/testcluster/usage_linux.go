@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -14,18 +15,24 @@ import (
 // CPU returns the CPU time that the running agent has used so far.
 func (n *Node) CPU() time.Duration {
 	n.tb.Helper()
-	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID()))
-	testutil.Must(n.tb, err)
+	return CPU(n.tb, n.PID())
+}
+
+// CPU is like Node.CPU, for any running process.
+func CPU(tb testing.TB, pid int) time.Duration {
+	tb.Helper()
+	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	testutil.Must(tb, err)
 	var sum time.Duration
 	for _, task := range tasks {
 		data, err := os.ReadFile(task)
 		if os.IsNotExist(err) {
 			continue // the thread has exited
 		}
-		testutil.Must(n.tb, err)
+		testutil.Must(tb, err)
 		ns, err := strconv.ParseInt(strings.Fields(string(data))[0], 10, 64)
 		if err != nil {
-			n.tb.Fatalf("%s: %v", task, err)
+			tb.Fatalf("%s: %v", task, err)
 		}
 		sum += time.Duration(ns)
 	}
