@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -30,6 +31,9 @@ func TestScenarios(t *testing.T) {
 				w := simulate(s, seed)
 				if len(w.violations) > 0 {
 					t.Errorf("seed %d of %s: %s", seed, s.name, strings.Join(w.violations[:min(3, len(w.violations))], "\n"))
+					if os.Getenv("YACRON2_MUTANT") != "" {
+						return // One seed is enough to catch a mutant.
+					}
 				}
 				faults, starts = faults+w.faults, starts+len(w.processes)
 				digest ^= w.trace.Sum64()
