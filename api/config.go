@@ -90,7 +90,9 @@ type Definitions struct {
 	Jobs     []Definition `json:"jobs"`              // excludes the jobs from the machine's crontabs
 	// Members are the nodes that could run a job; absent unless the agent knows the tags of all nodes.
 	Members []TaggedNode `json:"members,omitempty"`
-	Alerts  *Alerts      `json:"alerts,omitempty"`
+	// OlderMembers names the members that had the previous release when they were last heard. They cannot load new keys.
+	OlderMembers []string `json:"older_members,omitempty"`
+	Alerts       *Alerts  `json:"alerts,omitempty"`
 }
 
 // TaggedNode holds the properties of a node that a job's "nodes" selector is matched against.

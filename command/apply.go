@@ -201,6 +201,9 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	if err == nil && !a.replaceProject {
 		err = config.CheckProject(current.Project, files)
 	}
+	if err == nil {
+		err = a.checkOlderMembers(ctx, &current, files)
+	}
 	if err != nil {
 		return p, err
 	}

@@ -48,7 +48,7 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		sources := sourcesFor(&current)
 		sources.Alerts = &alerts
 		if current.Apply {
-			jobs, err = c.defineApplied(&current, sources)
+			jobs, err = c.defineApplied(ctx, &current, sources)
 		} else {
 			jobs, err = c.define(sources)
 		}
@@ -88,12 +88,15 @@ func (c *command) define(sources config.Sources) ([]config.Definition, error) {
 }
 
 // defineApplied is define for an agent with an apply section.
-func (c *command) defineApplied(current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
+func (c *command) defineApplied(ctx context.Context, current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
 	files, jobs, _, err := c.pack(sources)
 	if err != nil {
 		return nil, err
 	}
 	if err := config.CheckProject(current.Project, files); err != nil {
+		c.warnf("%v", err)
+	}
+	if err := c.checkOlderMembers(ctx, current, files); err != nil {
 		c.warnf("%v", err)
 	}
 	return jobs, nil

@@ -35,7 +35,7 @@ var ErrUnconfirmed = errors.New("it is not known")
 
 // Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A dry run ends after
 // the check. A failed check is reported in the result, not as an error. Errors include ErrDisabled, ErrWorker,
-// ErrInvalid, ErrUntrusted, ErrConflict, ErrPreviousMember and config.ErrProject. ErrUnconfirmed is the only error after which the version
+// ErrInvalid, ErrUntrusted, ErrConflict, config.ErrOlderMember and config.ErrProject. ErrUnconfirmed is the only error after which the version
 // may still take effect.
 func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
 	v, archive, err := n.receive(ctx, b)
@@ -120,7 +120,8 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	if err != nil {
 		return v, nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := n.checkPreviousMembers(files); err != nil {
+	// The check on the nodes is not enough, because it lets a version pass despite a member that is down or confined.
+	if err := config.CheckOlderMembers(n.cfg.MembersBefore("0.12"), files); err != nil {
 		return v, nil, err
 	}
 	if !b.ReplaceProject {

@@ -233,10 +233,15 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 
 func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
 	t.Parallel()
-	n := &Node{cfg: Config{MembersBefore: func(string) []string { return []string{"old"} }}}
-	files := func(text string) *config.Bundle {
-		return &config.Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
+	n := newTestNode(t, t.TempDir(), newKey())
+	n.cfg.MembersBefore = func(string) []string { return []string{"old"} }
+	apply := func(text string) error {
+		archive := must(bundle.Pack(map[string][]byte{"a.yaml": []byte(text)}))
+		b := n.next(n.key, time.Now(), func(s *bundle.Statement) { s.Content = bundle.Hash(archive) })
+		b.Content = archive
+		_, _, err := n.receive(t.Context(), b)
+		return err
 	}
-	require.ErrorIs(t, n.checkPreviousMembers(files("jobs: [{name: a, script: a.sh}]")), ErrPreviousMember)
-	require.NoError(t, n.checkPreviousMembers(files("jobs: []")))
+	require.ErrorIs(t, apply("jobs: [{name: a, script: a.sh}]"), config.ErrOlderMember)
+	require.NoError(t, apply("jobs: []"))
 }

@@ -74,15 +74,18 @@ func TestOnlyVotersReadAppliedSecrets(t *testing.T) {
 	assert.Nil(t, cfg.OnProblem, "onProblem of a worker")
 }
 
-func TestNewKeyOfAppliedFiles(t *testing.T) {
+func TestNewSettingOfAppliedFiles(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"jobs: [{name: a, command: x, schedule: manual, labels: {a: b}}]": "",
 		"jobs: [{name: a, script: x, schedule: manual}]":                  "script (a.yaml:1)",
 		"jobs:\n- {name: a, files: [lib]}":                                "files (a.yaml:2)",
+		"defaults: {files: [lib]}":                                        "files (a.yaml:1)",
+		"jobs: [{name: a, workingDay: next}]":                             "",
+		"jobs: [{name: a, workingDay: none}]":                             "workingDay: none (a.yaml:1)",
 	} {
 		b := &Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
-		assert.Equal(t, want, b.NewKey(), "new key of %q", text)
+		assert.Equal(t, want, b.newSetting(), "new setting of %q", text)
 	}
 }
 

@@ -1,41 +1,66 @@
 package config
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // This file contains what only version 0.11 needs. The next release can delete it.
 
-// newJobKeys are the keys of a job that version 0.11 does not know.
-var newJobKeys = []string{"script", "files"}
+// ErrOlderMember means that a member could not load some files, because it runs version 0.11.
+var ErrOlderMember = errors.New("these files cannot be applied until all members are upgraded")
 
-// NewKey names a key of the files that version 0.11 cannot load, with its place. It returns "" if there is none.
-func (b *Bundle) NewKey() string {
+// CheckOlderMembers returns an ErrOlderMember if some members run version 0.11, and the files have a setting which that
+// version cannot load.
+func CheckOlderMembers(members []string, files *Bundle) error {
+	const listed = 10
+	if len(members) == 0 {
+		return nil
+	}
+	setting := files.newSetting()
+	if setting == "" {
+		return nil
+	}
+	names := strings.Join(members[:min(len(members), listed)], ", ")
+	if len(members) > listed {
+		names += ", …"
+	}
+	return fmt.Errorf("%w: version 0.11 cannot load %s, and runs on %s", ErrOlderMember, setting, names)
+}
+
+// newSetting names a setting of the files that version 0.11 cannot load, with its place. It returns "" if there is none.
+func (b *Bundle) newSetting() string {
 	l := newPortableLoader(Sources{})
 	l.files.bundle(b)
 	for _, path := range slices.Sorted(maps.Keys(l.files.files)) {
-		if e := l.files.files[path].newKey(); e != nil {
-			return spell(e.value, e.key) + " (" + fileLine(e.pos) + ")"
+		f := l.files.files[path]
+		if f == nil {
+			continue
+		}
+		if setting := newSettingIn(f.defaults); setting != "" {
+			return setting
+		}
+		for _, job := range f.jobs {
+			if setting := newSettingIn(job.own); setting != "" {
+				return setting
+			}
 		}
 	}
 	return ""
 }
 
-// newKey returns an entry that version 0.11 refuses in an applied file, or nil. f may be nil.
-func (f *file) newKey() *entry {
-	if f == nil {
-		return nil
-	}
-	for _, key := range newJobKeys {
-		if e := f.defaults.find(key); e != nil {
-			return e
-		}
-		for _, job := range f.jobs {
-			if e := job.own.find(key); e != nil {
-				return e
-			}
+// newSettingIn is newSetting for the keys of one job, or of the defaults of one file. keys may be nil.
+func newSettingIn(keys *node) string {
+	for _, e := range keys.members() {
+		switch {
+		case e.key == "script", e.key == "files":
+			return spell(e.value, e.key) + " (" + fileLine(e.pos) + ")"
+		case e.key == "workingDay" && keys.str(e.key) == "none":
+			return assignment(e.value, e.key, "none") + " (" + fileLine(e.pos) + ")"
 		}
 	}
-	return nil
+	return ""
 }

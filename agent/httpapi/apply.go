@@ -51,7 +51,7 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 	}
 	result, err := h.versions.Apply(r.Context(), b)
 	switch {
-	case errors.Is(err, apply.ErrInvalid), errors.Is(err, config.ErrProject), errors.Is(err, apply.ErrPreviousMember):
+	case errors.Is(err, apply.ErrInvalid), errors.Is(err, config.ErrProject), errors.Is(err, config.ErrOlderMember):
 		return badRequest(err.Error())
 	case errors.Is(err, apply.ErrUntrusted):
 		h.log.Warn("rejected a version", "via", requesterOf(r), "from", clientOf(r), "error", err)

@@ -30,6 +30,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 		out.Members = each(h.catalog.Members(), func(m health.Host) api.TaggedNode {
 			return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 		})
+		out.OlderMembers = h.catalog.MembersBefore("0.12")
 		out.Project = cfg.Project()
 		out.Alerts = &api.Alerts{Sections: describe.AlertSections(cfg.Alerts, out.Salt, secrets), Jobs: h.labelledJobs(cfg)}
 		for _, j := range cfg.Jobs {

@@ -255,6 +255,7 @@ paths:
                         tags: {type: array, items: {type: string}}
                         worker: {type: boolean}
                         confined: {type: boolean}
+                  older_members: {type: array, description: The members that had the previous release when they were last heard., items: {type: string}}
                   host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
                   project: {type: string, description: The `project` of the applied version.}
                   alerts:
