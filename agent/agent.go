@@ -60,8 +60,8 @@ type Agent struct {
 	previous *handover // the previous agent's state, if any; cleared by Start
 	down     cleanupStack
 	watch    *watch.Watcher
-	seen     watch.Stamps // file stamps taken before the latest load read each file; never modified in place
-	leftover leftover     // for the configuration in effect
+	seen     *watch.Stamps // file stamps taken before the latest load read each file; never modified in place
+	leftover leftover      // for the configuration in effect
 	unpaused removedPauses
 
 	formerPeers formerPeers   // for the configuration in effect
@@ -89,7 +89,7 @@ func New(opts Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	seen := watch.Stamps{}
+	seen := new(watch.Stamps)
 	cfg, diags := loadAtStart(opts, previous, seen)
 	if cfg == nil {
 		return nil, diags.Errors()

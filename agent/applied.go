@@ -37,7 +37,7 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 // configuration together with the errors. That configuration uses the last applied version that worked, or no
 // applied jobs at all. The agent must start in this case, because only a running agent can receive a corrected
 // version. The previous argument may be nil.
-func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
+func loadAtStart(opts Options, previous *handover, seen *watch.Stamps) (*config.Config, config.Diagnostics) {
 	read := apply.Stored
 	applied := false
 	s := sources(opts)

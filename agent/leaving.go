@@ -116,7 +116,7 @@ func (l leftover) stopsJobsOf(cfg *config.Config) bool { return l.holds && cfg.H
 
 // restrict returns the configuration to put into effect. It adds the file of the member list to seen, so that
 // deleting the file causes a reload.
-func (l leftover) restrict(cfg *config.Config, seen watch.Stamps) *config.Config {
+func (l leftover) restrict(cfg *config.Config, seen *watch.Stamps) *config.Config {
 	if !l.stopsJobsOf(cfg) {
 		return cfg
 	}

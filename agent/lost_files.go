@@ -33,7 +33,7 @@ func reliesOnApply(dataDir string) bool {
 // lostApplySection warns if the data directory has applied jobs that do not run because cfg has no apply section. An
 // operator who stops using apply deliberately has switched to a lease backend, or has put the jobs into the host's files.
 // The function adds the stored versions to seen, so that deleting them causes a reload.
-func lostApplySection(cfg *config.Config, dataDir string, seen watch.Stamps) config.Diagnostics {
+func lostApplySection(cfg *config.Config, dataDir string, seen *watch.Stamps) config.Diagnostics {
 	usesLease := cfg.Cluster != nil && cfg.Cluster.Gossip == nil
 	if cfg.Apply != nil || usesLease {
 		return nil

@@ -144,7 +144,7 @@ var errCluster = errors.New("cluster")
 
 // reload reads the files, and puts them into effect.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
-	a.seen = watch.Stamps{}
+	a.seen = new(watch.Stamps)
 	s := a.reloadSources(a.membership.roster)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
 	cfg, diags := a.loadNext(s)

@@ -23,10 +23,17 @@ type disk struct {
 	patternDirs map[string]bool   // becomes Config.PatternDirs
 	staged      Staged
 	stats       memo[string, fs.FileInfo]
+	links       readfile.Links
+	targets     memo[string, string]
 }
 
 func (d *disk) stat(path string) (fs.FileInfo, error) {
 	return d.stats.get(d.locate(path), readfile.Stat)
+}
+
+// target returns a path without its symbolic links.
+func (d *disk) target(path string) (string, error) {
+	return d.targets.get(d.locate(path), d.links.Resolve)
 }
 
 // watch records a path that the result depends on. It must precede the first read.

@@ -160,7 +160,7 @@ func (s *shipper) hostFile(root, name string) (*jobfiles.File, error) {
 		return nil, err
 	}
 
-	version, isLarge := readfile.VersionOfLarge(s.disk.locate(path))
+	version, isLarge := readfile.VersionOfLarge(s.disk.locate(path), info)
 	known := s.before[path]
 	if !isLarge || known.version != version || known.file.Name != name {
 		text, err := readJobFile(s.disk.locate(path), MaxBundleSize)
@@ -181,7 +181,7 @@ func (s *shipper) admit(root, path string, info fs.FileInfo) error {
 	if info.IsDir() {
 		return errIsDirectory
 	}
-	if s.disk.locate(path) == path && !staysWithin(root, path) {
+	if s.disk.locate(path) == path && !s.disk.staysWithin(root, path) {
 		return errLinkLeaves
 	}
 	if err := s.checkWritable(path); err != nil {
@@ -197,8 +197,8 @@ func (s *shipper) admit(root, path string, info fs.FileInfo) error {
 }
 
 // staysWithin reports whether a path is still below a directory after all links are followed.
-func staysWithin(dir, path string) bool {
-	dir, dirErr := filepath.EvalSymlinks(dir)
-	path, pathErr := filepath.EvalSymlinks(path)
+func (d *disk) staysWithin(dir, path string) bool {
+	dir, dirErr := d.links.ResolveDir(dir)
+	path, pathErr := d.target(path)
 	return dirErr == nil && pathErr == nil && isBelow(dir, path)
 }

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"os"
-	"path/filepath"
 
 	"github.com/yacron2/yacron2/internal/safefile"
 )
@@ -50,7 +49,7 @@ func (d *disk) writableByAll(path string) string {
 	if found := safefile.WritableOnPath(path, d.stat, isOpen); found != "" {
 		return found
 	}
-	if target, err := filepath.EvalSymlinks(d.locate(path)); err == nil && target != d.locate(path) {
+	if target, err := d.target(path); err == nil && target != d.locate(path) {
 		return safefile.WritableOnPath(target, d.stat, isOpen)
 	}
 	return ""

@@ -26,12 +26,13 @@ type watchPaths struct {
 	// names has each element of the files' paths and of their link targets. They are in lower case, because
 	// some file systems ignore case.
 	names map[string]bool
+	links *readfile.Links
 }
 
 // newWatchPaths watches the directories that cfg lists, and those that contain one of its files, a
 // symbolic link that leads to one, or the target of such a link.
 func newWatchPaths(cfg *config.Config) watchPaths {
-	p := watchPaths{dirs: map[string]dirRole{}, names: map[string]bool{}}
+	p := watchPaths{dirs: map[string]dirRole{}, names: map[string]bool{}, links: new(readfile.Links)}
 	visited := map[string]bool{}
 	for _, path := range cfg.Files {
 		p.addDir(filepath.Dir(path), parentDir)
@@ -49,7 +50,7 @@ func newWatchPaths(cfg *config.Config) watchPaths {
 
 // addDir adds a directory and returns its resolved path.
 func (p watchPaths) addDir(dir string, role dirRole) string {
-	if resolved, err := evalSymlinks(dir); err == nil {
+	if resolved, err := p.links.ResolveDir(dir); err == nil {
 		dir = resolved
 	}
 	p.dirs[dir] = max(p.dirs[dir], role)
@@ -78,11 +79,7 @@ func (p watchPaths) match(path string) bool {
 	return p.names[strings.ToLower(name)] || role == wholeDir || role == configDir && (config.Loads(name) || filepath.Ext(name) == ".conf")
 }
 
-// evalSymlinks and readLink have a time limit, because a configuration may refer to files on a mount that hangs.
-func evalSymlinks(path string) (string, error) {
-	return readfile.Within(path, func() (string, error) { return filepath.EvalSymlinks(path) })
-}
-
+// readLink has a time limit, because a configuration may refer to files on a mount that hangs.
 func readLink(path string) (string, error) {
 	return readfile.Within(path, func() (string, error) { return os.Readlink(path) })
 }

@@ -12,8 +12,11 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// Stamps holds the fingerprints of files, by path.
-type Stamps map[string]fileState
+// Stamps holds the fingerprints of the files of one load. The zero value has none.
+type Stamps struct {
+	states map[string]fileState // by path
+	links  readfile.Links
+}
 
 // fileState is a fingerprint used to detect changes to a file.
 type fileState struct {
@@ -29,15 +32,18 @@ type fileState struct {
 
 // Add takes the fingerprint of a file. It reads a small file: an edit can keep the size and the modification time.
 // It first waits up to writerWait for a process that is still writing the file.
-func (s Stamps) Add(path string) {
-	state := stateOf(path)
+func (s *Stamps) Add(path string) {
+	state := stateOf(path, &s.links)
 	if state.mode.IsRegular() && time.Since(state.modified).Abs() < writerWait && isBeingWritten(path) {
 		ctx, cancel := context.WithTimeout(context.Background(), writerWait)
 		defer cancel()
 		retry.Until(ctx, func() bool { return !isBeingWritten(path) })
-		state = stateOf(path)
+		state = stateOf(path, &s.links)
 	}
-	s[path] = state
+	if s.states == nil {
+		s.states = map[string]fileState{}
+	}
+	s.states[path] = state
 }
 
 const writerWait = 10 * time.Second
@@ -49,34 +55,32 @@ func isBeingWritten(path string) bool {
 }
 
 // Changed reports whether any file differs from its fingerprint.
-func (s Stamps) Changed() bool {
-	for path, was := range s {
-		if stateOf(path) != was {
+func (s *Stamps) Changed() bool {
+	var links readfile.Links
+	for path, was := range s.states {
+		if stateOf(path, &links) != was {
 			return true
 		}
 	}
 	return false
 }
 
-func stateOf(name string) (state fileState) {
+func stateOf(name string, links *readfile.Links) (state fileState) {
+	info, err := readfile.Stat(name)
+	if err != nil {
+		return fileState{exists: !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, readfile.ErrTimeout)}
+	}
+	state.exists, state.mode = true, info.Mode()
+	if info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
+		state.modified, state.size = info.ModTime(), info.Size()
+	}
+	state.target, _ = links.Resolve(name) // after an error, the other fields detect changes
+	state.owner, _ = config.FileOwner(info)
 	var isLarge bool
-	if state.version, isLarge = readfile.VersionOfLarge(name); !isLarge {
+	if state.version, isLarge = readfile.VersionOfLarge(name, info); !isLarge && state.mode.IsRegular() {
 		if text, err := readfile.Regular(name, config.MaxFileSize); err == nil {
 			state.sum = sha256.Sum256(text)
 		}
-	}
-	info, err := readfile.Stat(name)
-	if errors.Is(err, readfile.ErrTimeout) {
-		return fileState{}
-	}
-	state.exists = !errors.Is(err, fs.ErrNotExist)
-	if err == nil {
-		state.mode = info.Mode()
-		if info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
-			state.modified, state.size = info.ModTime(), info.Size()
-		}
-		state.target, _ = evalSymlinks(name) // after an error, the other fields detect changes
-		state.owner, _ = config.FileOwner(info)
 	}
 	return state
 }

@@ -85,12 +85,12 @@ func read(open Opener, path string, limit int64) ([]byte, error) {
 	fail := func(reason string) ([]byte, error) {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New(reason)}
 	}
-	tooLarge := fmt.Sprintf("it is larger than the limit of %d MiB", limit>>20)
+	tooLarge := func() ([]byte, error) { return fail(fmt.Sprintf("it is larger than the limit of %d MiB", limit>>20)) }
 	switch {
 	case info.IsDir():
 		return fail("it is a directory")
 	case info.Size() > limit:
-		return fail(tooLarge)
+		return tooLarge()
 	}
 	// With room for the whole file, its text is not copied while it is read.
 	text := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
@@ -98,7 +98,7 @@ func read(open Opener, path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(text.Len()) > limit {
-		return fail(tooLarge)
+		return tooLarge()
 	}
 	return text.Bytes(), nil
 }

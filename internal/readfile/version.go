@@ -1,5 +1,7 @@
 package readfile
 
+import "io/fs"
+
 // largeSize is the size, in bytes, above which a check for changes relies on a Version instead of reading the file.
 const largeSize = 256 << 10
 
@@ -11,9 +13,12 @@ type Version struct {
 	changed       int64 // in nanoseconds
 }
 
-// VersionOfLarge returns the Version of a file. It reports false if the caller should compare the content instead,
-// because the file is small or inaccessible, or the system has no reliable version.
-func VersionOfLarge(path string) (v Version, isLarge bool) {
+// VersionOfLarge returns the Version of a file, which info describes. It reports false if the caller should compare the
+// content instead, because the file is small or inaccessible, or the system has no reliable version.
+func VersionOfLarge(path string, info fs.FileInfo) (v Version, isLarge bool) {
+	if info.Size() <= largeSize {
+		return Version{}, false
+	}
 	v, err := Within(path, func() (Version, error) { return versionOf(path) })
 	if err != nil || v.size <= largeSize {
 		return Version{}, false

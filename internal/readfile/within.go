@@ -40,16 +40,22 @@ func probe(dir string, stat func(string) (fs.FileInfo, error)) {
 
 // isBlocked reports whether a call for path or for one of its parent directories has timed out, and still hangs.
 func isBlocked(path string) bool {
-	if ended, ok := blocked.Load(path); ok {
+	for hung, ended := range blocked.Range { // There is usually none.
 		select {
 		case <-ended.(chan struct{}):
-			blocked.CompareAndDelete(path, ended)
+			blocked.CompareAndDelete(hung, ended)
 		default:
-			return true
+			if isAtOrBelow(path, hung.(string)) {
+				return true
+			}
 		}
 	}
+	return false
+}
+
+func isAtOrBelow(path, dir string) bool {
 	parent := filepath.Dir(path)
-	return parent != path && isBlocked(parent)
+	return path == dir || parent != path && isAtOrBelow(parent, dir)
 }
 
 // within is Within with a given limit, and without probing the parent directories.

@@ -43,6 +43,9 @@ func openWithoutLinks(path string, followed ...link) (*os.File, error) {
 
 // checkOwners returns ErrForeignLink unless the owner of each link has access to an open file or directory.
 func checkOwners(fd int, links []link) error {
+	if len(links) == 0 {
+		return nil
+	}
 	var file unix.Stat_t
 	if err := unix.Fstat(fd, &file); err != nil {
 		return os.NewSyscallError("fstat", err)
