@@ -2,11 +2,9 @@ package jobfiles
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 )
 
 // readOnly is the mode of all files and directories behind a gate. Git and ConfigMaps often lose the execute permission,
@@ -45,7 +43,11 @@ func (c *Copy) isIntact() bool {
 }
 
 func (c *Copy) remove() {
-	maps.DeleteFunc(c.area.newest, func(_ fileVersion, f placedFile) bool { return strings.HasPrefix(f.path, c.Path(".")) })
+	for _, f := range c.files {
+		if c.area.newest[f.version].path == f.path {
+			delete(c.area.newest, f.version)
+		}
+	}
 	if c.area.isInPlace() {
 		removeTree(c.gate)
 	}
@@ -53,8 +55,9 @@ func (c *Copy) remove() {
 
 // placedFile is a file of a Copy, with its state after it was written.
 type placedFile struct {
-	path string
-	info fs.FileInfo
+	path    string
+	info    fs.FileInfo
+	version fileVersion
 }
 
 func (f placedFile) isUnchanged() bool {
@@ -115,7 +118,7 @@ func (a *area) place(f *File, path string) (placed placedFile, err error) {
 			return placed, err
 		}
 	}
-	placed.path = path
+	placed.path, placed.version = path, version
 	if placed.info, err = os.Lstat(path); err == nil {
 		a.newest[version] = placed
 	}
