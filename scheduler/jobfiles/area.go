@@ -1,6 +1,7 @@
 package jobfiles
 
 import (
+	"context"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -71,8 +72,8 @@ func (a *area) close() {
 }
 
 // removeLeftovers removes the areas that no agent has locked and no process uses. It reports whether processes still use
-// any such area.
-func removeLeftovers(parents []string) (remain bool) {
+// any such area. It stops early when ctx ends.
+func removeLeftovers(ctx context.Context, parents []string) (remain bool) {
 	for _, parent := range parents {
 		entries, _ := os.ReadDir(parent) // Most parents do not exist on all systems.
 		for _, entry := range entries {
@@ -86,11 +87,23 @@ func removeLeftovers(parents []string) (remain bool) {
 			if isUsedByProcess(entry.Name()) {
 				remain = true
 			} else {
-				removeTree(path)
+				removeArea(ctx, path)
 			}
 		}
 	}
 	return remain
+}
+
+// removeArea removes one copy after the other until ctx ends, and then the empty area.
+func removeArea(ctx context.Context, path string) {
+	gates, _ := os.ReadDir(path) // A leftover does no harm.
+	for _, gate := range gates {
+		if ctx.Err() != nil {
+			return
+		}
+		removeTree(filepath.Join(path, gate.Name()))
+	}
+	_ = os.Remove(path)
 }
 
 // removeTree is os.RemoveAll for read-only directories. It ignores errors, because a leftover does no harm.

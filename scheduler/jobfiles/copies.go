@@ -20,6 +20,8 @@ const (
 	retryEvery = 5 * time.Second
 	// sweepEvery is the pause before the next look at leftovers that were still in use.
 	sweepEvery = time.Minute
+	// closeLimit is how long Close removes copies. Thousands of copies could otherwise delay the next agent for a minute.
+	closeLimit = 5 * time.Second
 )
 
 var errClosed = errors.New("the agent is stopping")
@@ -231,8 +233,8 @@ func (c *Copies) Maintain(ctx context.Context) {
 	hasLeftovers := true
 	for {
 		isComplete := c.makeWanted(ctx)
-		c.removeUnused()
-		hasLeftovers = hasLeftovers && (c.holdsLeftovers() || removeLeftovers(c.parents))
+		c.removeUnused(ctx)
+		hasLeftovers = hasLeftovers && c.sweep(ctx)
 
 		var again <-chan time.Time
 		if !isComplete {
@@ -249,10 +251,12 @@ func (c *Copies) Maintain(ctx context.Context) {
 	}
 }
 
-func (c *Copies) holdsLeftovers() bool {
+// sweep removes the leftovers that nothing uses, and reports whether others remain.
+func (c *Copies) sweep(ctx context.Context) (remain bool) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.adopted > 0
+	isHeld := c.adopted > 0
+	c.mu.Unlock()
+	return isHeld || removeLeftovers(ctx, c.parents)
 }
 
 // makeWanted makes the missing copies, and reports whether all wanted copies exist afterwards.
@@ -276,28 +280,45 @@ func (c *Copies) makeWanted(ctx context.Context) (isComplete bool) {
 	return isComplete
 }
 
-func (c *Copies) removeUnused() {
-	c.disk.Lock()
-	defer c.disk.Unlock()
+// removeUnused removes unused copies until ctx ends.
+func (c *Copies) removeUnused(ctx context.Context) {
 	c.mu.Lock()
 	unused := slices.DeleteFunc(slices.Collect(maps.Keys(c.users)), func(made *Copy) bool { return !c.isUnused(made) })
-	for _, made := range unused {
-		delete(c.users, made)
-		if c.current[made.key] == made {
-			delete(c.current, made.key)
-		}
-	}
 	c.mu.Unlock()
 
 	for _, made := range unused {
-		made.remove()
+		if ctx.Err() != nil {
+			return
+		}
+		c.disk.Lock()
+		if c.forget(made) {
+			made.remove()
+		}
+		c.disk.Unlock()
 	}
 }
 
-// Close removes all copies, except those of runs that outlive this agent. Those copies become leftovers.
+// forget keeps runs from getting a copy, and reports whether it has done so. It fails if the copy is needed again.
+func (c *Copies) forget(made *Copy) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.isUnused(made) {
+		return false
+	}
+	delete(c.users, made)
+	if c.current[made.key] == made {
+		delete(c.current, made.key)
+	}
+	return true
+}
+
+// Close removes all copies, except those of runs that outlive this agent and those that remain after closeLimit. These copies
+// become leftovers.
 func (c *Copies) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)
+	defer cancel()
 	c.Keep(nil)
-	c.removeUnused()
+	c.removeUnused(ctx)
 	c.disk.Lock()
 	defer c.disk.Unlock()
 	for _, a := range c.areas {

@@ -98,7 +98,7 @@ func TestCopyStaysUntilItsRunEnds(t *testing.T) {
 	c.Keep([]Need{need("new")})
 	current, releaseCurrent := acquire(t, c, need("new"))
 	releaseCurrent()
-	c.removeUnused()
+	c.removeUnused(t.Context())
 	assert.Equal(t, "old", content(old.Path("team/run.sh")), "script of the running job")
 
 	maintain(t, c)
@@ -157,11 +157,28 @@ func TestFailureLastsUntilTheCopyIsMade(t *testing.T) {
 	assert.NoError(t, c.Failure(need("one")))
 }
 
+func TestRemovalDoesNotDelayAStop(t *testing.T) {
+	parents := []string{publicDir(t)}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	c := NewCopies(parents)
+	unused, release := acquire(t, c, need("one"))
+	left, _ := acquire(t, c, need("two"))
+	release()
+	c.Maintain(ended)
+	require.DirExists(t, unused.Dir(), "unused copy after the end of Maintain")
+	c.Close()
+	require.NoDirExists(t, unused.Dir(), "unused copy after Close")
+
+	removeLeftovers(ended, parents)
+	require.DirExists(t, left.Dir(), "leftover after the end of the context")
+}
+
 func TestLeftoverStaysWhileItIsUsed(t *testing.T) {
 	parents := []string{publicDir(t)}
 	earlier := NewCopies(parents)
 	left, _ := acquire(t, earlier, need("one"))
-	removeLeftovers(parents)
+	removeLeftovers(t.Context(), parents)
 	require.DirExists(t, left.Dir(), "copy of an agent that is alive")
 
 	job := exec.Command("sh", "-c", "echo; read line")
@@ -174,16 +191,14 @@ func TestLeftoverStaysWhileItIsUsed(t *testing.T) {
 	_, err = output.Read(make([]byte, 1))
 	require.NoError(t, err)
 	earlier.Close()
-	assert.True(t, removeLeftovers(parents), "a leftover should remain")
+	assert.True(t, removeLeftovers(t.Context(), parents), "a leftover should remain")
 	require.DirExists(t, left.Dir(), "copy of a run that has outlived its agent")
 	input.Close()
 	require.Error(t, job.Wait(), "the job ends with its input")
 
 	next := newCopies(t, parents...)
 	release := next.HoldLeftovers()
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	next.Maintain(ended) // This makes one pass.
+	assert.True(t, next.sweep(t.Context()), "a held leftover should remain")
 	require.DirExists(t, left.Dir(), "copy of an adopted run")
 	maintain(t, next)
 	release()
