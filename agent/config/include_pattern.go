@@ -87,15 +87,22 @@ func (r *fileReader) listingOf(b *Bundle, files map[string][]byte) listing {
 func newListing(files map[string][]byte) listing {
 	all := listing{}
 	for file := range files {
-		for child := filepath.Clean(file); child != filepath.Dir(child); child = filepath.Dir(child) {
-			dir := filepath.Dir(child)
-			if all[dir] == nil {
-				all[dir] = map[string]bool{}
-			}
-			all[dir][filepath.Base(child)] = true
-		}
+		all.add(filepath.Clean(file))
 	}
 	return all
+}
+
+// add adds a path, and its parent directories unless they are known.
+func (l listing) add(path string) {
+	dir := filepath.Dir(path)
+	if dir == path {
+		return
+	}
+	if l[dir] == nil {
+		l[dir] = map[string]bool{}
+		l.add(dir)
+	}
+	l[dir][filepath.Base(path)] = true
 }
 
 func (l listing) names(dir string) []string { return slices.Sorted(maps.Keys(l[filepath.Clean(dir)])) }

@@ -135,6 +135,15 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 	}
 }
 
+func TestEachJobWithABadPatternGetsItsOwnError(t *testing.T) {
+	t.Parallel()
+	_, diags := Load(Sources{Host: testHost{}, Dirs: []string{directoryWith(t, map[string]string{
+		"a.yaml": "jobs:\n- {name: a, schedule: manual, command: x, files: [lib/*]}\n- {name: b, schedule: manual, command: x, files: [lib/*]}",
+	})}})
+	require.Len(t, diags, 2, "diagnostics")
+	assert.Equal(t, []int{2, 3}, []int{diags[0].Line, diags[1].Line}, "lines of the errors")
+}
+
 func TestShellCanNameTheInterpreter(t *testing.T) {
 	t.Parallel()
 	cfg := loadDirectory(t, directoryWith(t, map[string]string{

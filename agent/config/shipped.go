@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 )
@@ -23,7 +24,7 @@ type shipper struct {
 	large  map[string]largeFile // by absolute path
 
 	read  memo[shippedName, *jobfiles.File]
-	lists memo[shippedList, []*jobfiles.File]
+	items memo[shippedItem, []*jobfiles.File]
 	bytes int64 // the total size of the host's files that have been read
 	total int   // the number of those files
 }
@@ -40,10 +41,10 @@ type shippedName struct {
 	root, name string
 }
 
-// shippedList identifies a value of the key files, which many jobs can share.
-type shippedList struct {
-	list *node
-	root string
+// shippedItem identifies a path or pattern in the key files, which many jobs can have.
+type shippedItem struct {
+	in         *source
+	root, text string
 }
 
 // Error makes a fileProblem an error, so that the functions that read files can return it.
@@ -60,19 +61,22 @@ func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error
 
 // listed returns the files that a list of paths and patterns refers to. The error is a *fileProblem.
 func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
-	return s.lists.get(shippedList{list, job.root}, func(shippedList) (all []*jobfiles.File, err error) {
-		for _, item := range list.elements() {
-			if item.bad || item.kind != scalar {
-				continue
-			}
-			files, err := s.matching(job, item)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, files...)
+	var all []*jobfiles.File
+	for _, item := range list.elements() {
+		if item.bad || item.kind != scalar {
+			continue
 		}
-		return all, nil
-	})
+		files, err := s.items.get(shippedItem{item.src, job.root, item.text}, func(shippedItem) ([]*jobfiles.File, error) {
+			return s.matching(job, item)
+		})
+		if first, failed := errors.AsType[*fileProblem](err); failed {
+			problem := *first // It may have the position of a different job's item.
+			problem.at = item.pos
+			return nil, &problem
+		}
+		all = append(all, files...)
+	}
+	return all, nil
 }
 
 // matching returns the files of one path or pattern.
@@ -163,7 +167,8 @@ func (s *shipper) hostFile(root, name string) (*jobfiles.File, error) {
 	version, isLarge := readfile.VersionOfLarge(s.disk.locate(path), info)
 	known := s.before[path]
 	if !isLarge || known.version != version || known.file.Name != name {
-		text, err := readJobFile(s.disk.locate(path), MaxBundleSize)
+		// This is readJobFile without its check of the permissions, which admit has made.
+		text, err := readfile.RegularWith(safefile.OpenReadable, s.disk.locate(path), MaxBundleSize)
 		if err != nil {
 			return nil, err
 		}

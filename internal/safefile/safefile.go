@@ -119,6 +119,9 @@ func OpenReadable(path string) (*os.File, error) {
 	if os.Geteuid() != 0 {
 		return os.Open(path)
 	}
+	if f, err := openWithoutLinks(path); err == nil { // Most paths have no link.
+		return f, nil
+	}
 	var foreign []link
 	resolved, err := followLinks(path, 0, func(l link) error {
 		foreign = append(foreign, l)
