@@ -24,11 +24,11 @@ import (
 // applyCluster is a cluster without jobs of its own, whose nodes accept one key.
 type applyCluster struct {
 	*testcluster.Cluster
-	t   *testing.T
+	t   testing.TB
 	key string
 }
 
-func startApplyCluster(t *testing.T, o testcluster.Options) applyCluster {
+func startApplyCluster(t testing.TB, o testcluster.Options) applyCluster {
 	t.Helper()
 	o.Durable = true
 	c := applyCluster{testcluster.New(t, o), t, testutil.SSHKey(t, "ann")}

@@ -39,6 +39,26 @@ func CPU(tb testing.TB, pid int) time.Duration {
 	return sum
 }
 
+// AwaitIdle waits until the agent uses less than 1% of a core. It is for benchmarks, which must not measure the work that
+// an agent does in the background after its start.
+func (n *Node) AwaitIdle() {
+	n.tb.Helper()
+	const window = 500 * time.Millisecond
+	for used := time.Duration(0); n.CPU()-used > window/100; <-time.After(window) {
+		used = n.CPU()
+	}
+}
+
+// StopWithoutCopies removes the jobs, and stops the agent when it has deleted the copies of their files. With thousands of
+// jobs, Stop alone would leave some copies for the agent of the next benchmark to delete.
+func (n *Node) StopWithoutCopies() {
+	n.tb.Helper()
+	n.WriteFile("jobs.yaml", "jobs: []\n")
+	n.MustCommand("reload")
+	n.AwaitIdle()
+	n.Stop()
+}
+
 // DiskWrites returns how many bytes the running agent has sent to disks, in whole pages. The file system's own journal
 // is not included.
 func (n *Node) DiskWrites() int64 {
