@@ -71,8 +71,8 @@ func (l *link) tryExchange() error {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
 	}
-	summariesCanWait := l.toConfined() && !first && l.round == nil && !l.summariesAreOld()
-	if known.summariesOmitted && !summariesCanWait {
+	needsSummaries := l.summariesWanted.Swap(false) || first || l.round != nil || !l.toConfined()
+	if known.summariesOmitted && needsSummaries {
 		l.fetchSummaries(s)
 	}
 	hasOtherJobs := briefBefore != nil && known.brief != nil && !slices.Equal(briefBefore.Keys, known.brief.Keys)

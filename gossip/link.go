@@ -34,6 +34,8 @@ type link struct {
 	bound atomic.Value // see instance
 	// suspect is set if the peer may have a new certificate that this node does not accept. The next round checks that.
 	suspect atomic.Bool
+	// summariesWanted makes the next exchange with a confined worker fetch its summaries, as a scheduled exchange does.
+	summariesWanted atomic.Bool
 
 	ctx    context.Context // ends the link and its sessions; see start
 	cancel context.CancelCauseFunc

@@ -73,7 +73,8 @@ func (m *Manager) Fleet() []FleetNode {
 		}
 		seen[p.InstanceID] = true
 		known := m.table.read(l.row).summaries
-		if l.bystander.Load() && l.summariesAreOld() {
+		if l.bystander.Load() && time.Since(known.confirmed) > time.Duration(m.rounds.interval.Load()) {
+			l.summariesWanted.Store(true)
 			notify.Send(l.want)
 		}
 		nodes = append(nodes, FleetNode{
@@ -82,11 +83,6 @@ func (m *Manager) Fleet() []FleetNode {
 		})
 	}
 	return nodes
-}
-
-// summariesAreOld reports whether the peer's summaries were fetched more than one round ago.
-func (l *link) summariesAreOld() bool {
-	return time.Since(l.m.table.read(l.row).summaries.confirmed) > time.Duration(l.m.rounds.interval.Load())
 }
 
 // aged lowers the countdowns of jobs by age, not below zero, and returns jobs.
