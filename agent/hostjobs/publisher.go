@@ -80,8 +80,8 @@ func (p *Publisher) publish() {
 		}
 	}
 	// This includes the jobs of a lost data directory, once other nodes have sent their annotations back.
-	for _, known := range p.History.HostJobs() {
-		if known.Node == p.Node() && !p.own[known.Job] {
+	for _, known := range p.History.HostJobsOf(p.Node()) {
+		if !p.own[known.Job] {
 			p.write(known.Job, nil)
 		}
 	}

@@ -152,16 +152,23 @@ type HostJob struct{ Node, Job string }
 
 // HostJobs returns the jobs of single hosts that have a recent annotation, or a recent run on another node. They are
 // sorted by node and name.
-func (h *DB) HostJobs() (jobs []HostJob) {
+func (h *DB) HostJobs() []HostJob { return h.hostJobs(func(string) bool { return true }) }
+
+// HostJobsOf is like HostJobs, for one node.
+func (h *DB) HostJobsOf(node string) []HostJob {
+	return h.hostJobs(func(other string) bool { return other == node })
+}
+
+func (h *DB) hostJobs(includes func(node string) bool) (jobs []HostJob) {
 	h.mu.RLock()
 	for _, list := range h.records.others.runs.byJob {
-		if r := &list.items[0].value; r.HostJob {
+		if r := &list.items[0].value; r.HostJob && includes(r.Node) {
 			jobs = append(jobs, HostJob{r.Node, r.Job})
 		}
 	}
 	for _, index := range h.annotations.indexes[withJob:] {
 		for _, list := range index.byJob {
-			if n := &list.items[len(list.items)-1].value; n.HostJob {
+			if n := &list.items[len(list.items)-1].value; n.HostJob && includes(n.Node) {
 				jobs = append(jobs, HostJob{n.Node, n.Job})
 			}
 		}
