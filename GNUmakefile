@@ -51,8 +51,8 @@ FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 
 # Selection, duration and repetitions of benchmarks. TABLE=columns prints plain text with
 # allocations instead of Markdown.
 BENCH       ?= .
-# Scale and Fleet need the whole machine for many minutes, so they run only if BENCH selects them.
-BENCHSKIP   ?= $(if $(filter .,$(BENCH)),^BenchmarkScale$$|^BenchmarkFleet$$,^$$)
+# Scale, Fleet and AllHostsFail need the whole machine for many minutes, so they run only if BENCH selects them.
+BENCHSKIP   ?= $(if $(filter .,$(BENCH)),^BenchmarkScale$$|^BenchmarkFleet$$|^BenchmarkAllHostsFail$$,^$$)
 BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
 BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
@@ -81,7 +81,7 @@ CHAOS_PARALLEL ?= $(shell echo $$((3 * $$(getconf _NPROCESSORS_ONLN) / 2)))
 MINUTES     ?= 4
 # How many nodes the clusters have that make bench BENCH=Scale runs in one process.
 SCALE       ?= 3,9,25,51,101
-# How many confined workers the fleets of make bench BENCH=Fleet have.
+# How many confined workers the fleets of BENCH=Fleet and BENCH=AllHostsFail have.
 FLEET       ?= 1000
 # The container engine, its options and the image name. If BASE names a Debian suite, the base
 # image is built from Debian's packages instead of being pulled from a registry.

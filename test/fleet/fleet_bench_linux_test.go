@@ -18,11 +18,13 @@ import (
 )
 
 // BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 16 minutes.
-func BenchmarkFleet(b *testing.B) {
+func BenchmarkFleet(b *testing.B) { forEachSize(b, (*fleet).measure) }
+
+func forEachSize(b *testing.B, measure func(*fleet)) {
 	for size := range strings.SplitSeq(cmp.Or(os.Getenv("YACRON2_FLEET"), "1000"), ",") {
 		workers, err := strconv.Atoi(size)
 		require.NoError(b, err, "YACRON2_FLEET")
-		b.Run(size, func(b *testing.B) { newFleet(b, workers).measure() })
+		b.Run(size, func(b *testing.B) { measure(newFleet(b, workers)) })
 	}
 }
 

@@ -166,10 +166,12 @@ func (f *fleet) checkRacks() {
 	require.Empty(f.b, fmt.Sprintf("%.2000s", failures), "errors of the racks")
 }
 
-// startWorkers gives the workers their own jobs, and starts one rack after the other. If all racks started at once, they
+func (f *fleet) startWorkers() { f.startWorkersWith(f.ownJobs()) }
+
+// startWorkersWith gives the workers their own jobs, and starts one rack after the other. If all racks started at once, they
 // would lack the CPU time to answer the voters.
-func (f *fleet) startWorkers() {
-	jobs := testcluster.Jobs(f.ownJobs()...)
+func (f *fleet) startWorkersWith(own []testcluster.Job) {
+	jobs := testcluster.Jobs(own...)
 	absent := f.size()
 	for _, r := range f.racks {
 		for _, host := range r.hosts {

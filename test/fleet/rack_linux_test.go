@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -104,11 +105,16 @@ func (r *reloadRetrier) Write(log []byte) (int, error) {
 	return len(log), nil
 }
 
-// machine is an agent.Machine with the real clock, network and disk. Its jobs succeed after runTime.
+// machine is an agent.Machine with the real clock, network and disk. Its jobs end after runTime, and only failingCommand fails.
 type machine struct{ host string }
 
-func (machine) Start(run.Spec) scheduler.Process {
+const failingCommand = "exit 1"
+
+func (machine) Start(spec run.Spec) scheduler.Process {
 	p := &process{result: run.Result{PID: 1, StartedAt: time.Now()}, done: make(chan struct{})}
+	if slices.Contains(spec.Argv, failingCommand) {
+		p.result.ExitCode = 1
+	}
 	time.AfterFunc(runTime, func() {
 		p.result.FinishedAt = time.Now()
 		close(p.done)
