@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,13 +54,14 @@ func (f *fleet) measure() {
 	}
 	require.Positive(f.b, time.Until(from), "the time left after the start: this machine needs a smaller FLEET")
 	testcluster.SleepUntil(from)
-	historyBefore := f.historySize()
+	historyBefore, archiveBefore := f.historySize(), f.archiveSize()
 	for _, measure := range periods {
 		measure()
 	}
 	f.measureStatus()
 	runs := f.measureAudit(from)
-	f.report("history-B/run", float64(f.historySize()-historyBefore)/float64(runs), 700)
+	f.report("history-B/run", float64(f.historySize()-historyBefore)/float64(runs), 0)
+	f.report("archive-B/run", float64(f.archiveSize()-archiveBefore)/float64(runs), 700)
 	f.measureIncidents()
 	f.report("peak-rss-MB", float64(f.voters[1].PeakRSS())/1e6, 0)
 	f.report("stop-s", f.timeOf("stopping the leader", f.voters[0].Stop).Seconds(), 0)
@@ -137,6 +139,16 @@ func (f *fleet) historySize() int64 {
 	node, err := f.voters[1].Client.Node(f.b.Context())
 	require.NoError(f.b, err)
 	return node.Disk.Used
+}
+
+// archiveSize returns the part of historySize that keeps growing. The rest is the recent history, which reaches its limit within
+// an hour, but doubles the growth until then.
+func (f *fleet) archiveSize() int64 {
+	voter := f.voters[1]
+	voter.MustCommand("runs", "-n=1") // A query writes the pending records.
+	file, err := os.Stat(filepath.Join(voter.DataDir, "archive.db"))
+	require.NoError(f.b, err)
+	return file.Size()
 }
 
 // measureApply changes one script. The costs include the ordinary work that the nodes do meanwhile.
