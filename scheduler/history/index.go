@@ -139,7 +139,10 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	job = s.listFor(job, item)
 	r := s.byJob[job]
 	if r == nil {
-		r = &jobRecords[T]{job: job, budget: s.budgetOf(job)}
+		r = &jobRecords[T]{job: job, budget: &s.jobs}
+		if s.isHostList != nil && s.isHostList(job) {
+			r.budget = &s.hostJobs
+		}
 		r.budget.lists++
 		s.byJob[job] = r
 	}
@@ -149,18 +152,6 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	}
 	s.tally(r, item, 1)
 	return r
-}
-
-func (s *jobIndex[T]) budgetOf(list string) *budget {
-	if s.isHostList != nil && s.isHostList(list) {
-		return &s.hostJobs
-	}
-	return &s.jobs
-}
-
-// limited describes a list for DB.Crowded.
-func (s *jobIndex[T]) limited(list string) limitedList {
-	return limitedList{name: list, index: s, assured: min(s.perJob, s.budgetOf(list).assured())}
 }
 
 // listFor returns the list into which a record goes that is added to the given list.
@@ -242,7 +233,15 @@ func (s *jobIndex[T]) isEssential(r *jobRecords[T], i int) bool {
 }
 
 // assured returns how many records of each job are safe from the limits, with the present number of jobs.
-func (s *jobIndex[T]) assured() int { return min(s.perJob, s.jobs.assured(), s.hostJobs.assured()) }
+func (s *jobIndex[T]) assured() int { return min(s.assuredFor(false), s.assuredFor(true)) }
+
+// assuredFor is like assured, but either for the own jobs of other hosts, or for all other jobs.
+func (s *jobIndex[T]) assuredFor(hostJobs bool) int {
+	if hostJobs {
+		return min(s.perJob, s.hostJobs.assured())
+	}
+	return min(s.perJob, s.jobs.assured())
+}
 
 // reindex moves r to its list in bySize after a change, or removes it if it is empty.
 func (s *jobIndex[T]) reindex(r *jobRecords[T]) {

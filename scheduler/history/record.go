@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -182,40 +183,46 @@ func (h *DB) AssuredPerJob() int {
 	return assured
 }
 
-// Crowded returns a function that reports which of some of the newest records are close to their eviction. They are close
-// once they fill three quarters of what their list is sure to keep.
-func (h *DB) Crowded(newest []Record) func(Record) bool {
+// Crowded reports for each of some of the newest records whether it is close to its eviction. They are close once they fill
+// three quarters of what their list is sure to keep.
+func (h *DB) Crowded(newest []Record) []bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	lists := make(map[Record]limitedList, len(newest))
 	counts := make(map[limitedList]int)
 	for _, r := range newest {
-		lists[r] = h.listOf(r)
-		counts[lists[r]]++
+		counts[h.listOf(r)]++
 	}
-	return func(r Record) bool { return counts[lists[r]] >= lists[r].assured*3/4 }
+	return lists.Map(newest, func(r Record) bool {
+		list := h.listOf(r)
+		return counts[list] >= list.assured*3/4
+	})
 }
 
 // limitedList identifies the records that share a limit.
 type limitedList struct {
-	name    string
-	index   any // the jobIndex
-	assured int
+	kind, job string
+	host      string // It is set only for the own job of a different host.
+	assured   int
 }
 
 // listOf returns the list of a record; mu is held.
 func (h *DB) listOf(r Record) limitedList {
-	var replicaID string // It only matters whether the record is this node's own.
+	list, records := limitedList{job: r.Job()}, &h.records.own
 	if r.Node() != h.self {
-		replicaID = r.Node()
+		records = &h.records.others
+		if r.IsOfHostJob() {
+			list.host = r.Node()
+		}
 	}
-	switch records := h.records.recordsOf(replicaID); {
+	switch isHostList := list.host != ""; {
 	case r.Run != nil:
-		return records.runs.limited(runList(&record[Run]{replicaID: replicaID, value: *r.Run}))
+		list.assured = records.runs.assuredFor(isHostList)
 	case r.Missed != nil:
-		return records.missed.limited(missedList(&record[Missed]{replicaID: replicaID, value: *r.Missed}))
+		list.kind, list.assured = StatusMissed, records.missed.assuredFor(isHostList)
+	default: // Annotations have no separate limit for hosts.
+		list.kind, list.assured = r.Annotation.Kind, h.annotations.indexOf(r.Annotation).assuredFor(false)
 	}
-	return h.annotations.indexOf(r.Annotation).limited(annotationList(&record[Annotation]{replicaID: replicaID, value: *r.Annotation}))
+	return list
 }
 
 // Trimmed returns, for each job whose records may have been evicted, the time from which its records are complete.

@@ -54,8 +54,8 @@ func (a *Archive) mustWriteAll() bool {
 // would lose a record that is evicted but not yet written.
 func (a *Archive) splitOffUrgent(pending []history.Record, evicted map[history.Record]bool) (urgent, rest []history.Record) {
 	isCrowded := a.cfg.Recent.Crowded(pending)
-	for _, r := range pending {
-		if evicted[r] || isCrowded(r) {
+	for i, r := range pending {
+		if isCrowded[i] || evicted[r] {
 			urgent = append(urgent, r)
 		} else {
 			rest = append(rest, r)
@@ -64,13 +64,13 @@ func (a *Archive) splitOffUrgent(pending []history.Record, evicted map[history.R
 	return urgent, rest
 }
 
-// readForPeer is like read, but writes only what cannot wait. Peers get the other pending records from the history.
+// readForPeer is like read, but does not flush as long as peers can get all pending records from the history.
 func (a *Archive) readForPeer(do func(*txn) error) error {
-	if a.mustWriteAll() {
+	a.mu.Lock()
+	hasEvicted := len(a.evicted) > 0
+	a.mu.Unlock()
+	if hasEvicted || a.mustWriteAll() {
 		return a.read(do)
-	}
-	if a.writeError() == nil {
-		_ = a.write(a.splitOffUrgent) // Coverage reports unwritten records as a gap.
 	}
 	return a.file.view(do)
 }
