@@ -43,8 +43,9 @@ func (n *node) flap(times int, down, up time.Duration) {
 func TestBusyLinkOnlyDelaysFirings(t *testing.T) {
 	testutil.Long(t, "a cluster takes seconds")
 	const period = 5 * time.Second
+	// A Leader firing that is due before a new cluster has a majority is reported as missed, so this job is added later.
+	leaderJob := object{"name": "leader", "schedule": every(5), "command": "0"}
 	jobs := []object{
-		{"name": "leader", "schedule": every(5), "command": "0"},
 		{"name": "prefer", "schedule": every(5), "command": "0", "clusterPolicy": prefer},
 		{"name": "forbid", "schedule": every(10), "command": "3600000", "concurrencyPolicy": "Forbid"},
 	}
@@ -60,6 +61,13 @@ func TestBusyLinkOnlyDelaysFirings(t *testing.T) {
 			for i, role := range []string{"leader", "follower"} {
 				t.Run(fmt.Sprint(s.name, ", ", name, " at the ", role), func(t *testing.T) {
 					playJobs(t, place{setup: s}, jobs, func(f *fleet) {
+						f.jobs = append(slices.Clone(jobs), leaderJob)
+						for _, n := range f.hosts {
+							f.writeJobs(n)
+							testutil.Must(f.t, n.reload())
+						}
+						sleep(4 * period)
+
 						from := time.Now()
 						fault(f.nodes[i])
 						to := time.Now()
