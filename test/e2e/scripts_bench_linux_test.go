@@ -78,7 +78,9 @@ func BenchmarkDeployment(b *testing.B) {
 		return dir
 	}
 	const fileSize = 102 << 10
-	b.Run("MiB=1.6", func(b *testing.B) { measureDeployment(b, testcluster.Options{}, write(b, fileSize/10), patienceOfAPerson) })
+	b.Run("MiB=1.6", func(b *testing.B) {
+		measureDeployment(b, testcluster.Options{}, write(b, fileSize/10), patienceOfAPerson)
+	})
 	b.Run("MiB=16", func(b *testing.B) { measureDeployment(b, testcluster.Options{}, write(b, fileSize), patienceOfAPerson) })
 	b.Run("MiB=160/refusal", func(b *testing.B) {
 		dir := write(b, 10*fileSize)
