@@ -100,7 +100,7 @@ var scriptedJobs = []string{"inventory", "sitemap", "vacuum", "reindex", "cert-c
 // shippedFiles returns the 41 scripts and files of a version by their paths. They have 3 kB each. Only the script of
 // "inventory", which all workers run, differs from one version to the next.
 func shippedFiles(version int) map[string]string {
-	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // Each version must get the same texts.
+	random := rand.New(rand.NewPCG(1, 1)) // Each version must get the same texts.
 	text := func() string {
 		var lines strings.Builder
 		for lines.Len() < 3000 {
