@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -45,14 +44,7 @@ func (f *fleet) measure() {
 	f.apply(1)
 	f.report("start-s", f.timeOf("starting", f.startWorkers).Seconds(), 0)
 
-	// The steady state comes before the top of the hour, unless the start has left too little time for it.
-	beforeTop := f.top.Add(quietSecond - time.Minute)
-	from, periods := beforeTop.Add(-steadyTime), []func(){f.measureSteadyCosts, f.measureTopOfHour}
-	if time.Until(from) < time.Minute/2 {
-		from = beforeTop
-		slices.Reverse(periods)
-	}
-	require.Positive(f.b, time.Until(from), "the time left after the start: this machine needs a smaller FLEET")
+	from, periods := f.planPeriods()
 	testcluster.SleepUntil(from)
 	historyBefore, archiveBefore := f.historySize(), f.archiveSize()
 	for _, measure := range periods {
@@ -66,6 +58,21 @@ func (f *fleet) measure() {
 	f.report("peak-rss-MB", float64(f.voters[1].PeakRSS())/1e6, 0)
 	f.report("stop-s", f.timeOf("stopping the leader", f.voters[0].Stop).Seconds(), 0)
 	f.b.ReportMetric(0, "ns/op")
+}
+
+// planPeriods returns the measurements that follow the start, and the quiet second at which the first one begins. The
+// steady state comes before the top of the hour, unless the start has left too little time for it.
+func (f *fleet) planPeriods() (from time.Time, periods []func()) {
+	settled := time.Now().Add(time.Minute / 2)
+	beforeTop := f.top.Add(quietSecond - time.Minute)
+	switch {
+	case settled.Before(beforeTop.Add(-steadyTime)):
+		return beforeTop.Add(-steadyTime), []func(){f.measureSteadyCosts, f.measureTopOfHour}
+	case settled.Before(beforeTop):
+		return beforeTop, []func(){f.measureTopOfHour, f.measureSteadyCosts}
+	}
+	f.b.Log("the start was too slow for measuring the top of the hour: this machine needs a smaller FLEET")
+	return settled.Truncate(time.Minute).Add(2*time.Minute + quietSecond), []func(){f.measureSteadyCosts}
 }
 
 // report adds a figure to the results. A goal of 0 is omitted.
