@@ -43,8 +43,14 @@ jobs:
 `
 
 func TestSmoke(t *testing.T) {
-	// As in the installation guide, the API is on a socket except on Windows.
-	cluster := testcluster.New(t, testcluster.Options{Names: []string{"smoke"}, Durable: true, Admin: runtime.GOOS != "windows"})
+	// As in the installation guide, the API is on a socket, except that Windows has a port and a token.
+	options := testcluster.Options{Names: []string{"smoke"}, Durable: true, Admin: runtime.GOOS != "windows"}
+	if !options.Admin {
+		options.Token = "token-of-the-test"
+		options.Web = "tokens: [{name: smoke, scope: admin, value: " + options.Token + "}]"
+		t.Setenv("YACRON2_HTTP_TOKEN", options.Token)
+	}
+	cluster := testcluster.New(t, options)
 	node := cluster.Nodes[0]
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	testutil.Must(t, err)
