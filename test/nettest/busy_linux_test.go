@@ -138,8 +138,8 @@ func TestOutputCrossesSlowLink(t *testing.T) {
 	mustOnlyDelay(t, func(c *netcluster.Cluster) {
 		c.Node(worker).MustCommand("run", "verbose", "-node", worker)
 		var runs api.Runs
-		testcluster.Eventually(t, "the record of the run", func() (err error) {
-			runs, err = c.Node(worker).Client.Runs(t.Context(), "verbose")
+		testcluster.Eventually(t, "the record of the run on the voter", func() (err error) {
+			runs, err = c.Node("a").Client.AllNodes().Runs(t.Context(), "verbose")
 			return errors.Join(err, testcluster.Expect("runs", len(runs.Runs), 1))
 		})
 		c.Net.Line(worker).Limit(256, 2*time.Second)
