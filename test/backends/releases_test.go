@@ -30,7 +30,7 @@ var toSave = flag.String("save", "", "run the release with this `version`, and r
 
 // savedReleases are the releases that changed what a store contains, and the newest one. Versions before 0.3 store
 // claims instead of states.
-var savedReleases = []string{"0.1.0", "0.2.0", "0.3.0", "0.10.0", "0.11.0"}
+var savedReleases = []string{"0.1.0", "0.2.0", "0.3.0", "0.10.0", "0.11.0", "0.12.0"}
 
 // savedStore is what two nodes of a release have left in a store. Its archive also has their journal and their data
 // directories.

@@ -33,6 +33,16 @@ const (
 	dismissedFiring = "2026-01-01"
 )
 
+// The job "undone" fails while undoneFile exists. It has run-all, so these firings stay a problem.
+const undoneFile = "undone"
+
+// appliedFiles are applied to the cluster with a roster, from release 12 on.
+var appliedFiles = map[string]string{
+	"jobs.yaml":  `jobs: [{name: scripted, schedule: "0 0 1 1 * 2099", script: run.sh, files: [data/*.txt]}]`,
+	"run.sh":     "#!/bin/sh\ncat \"$YACRON2_FILES/data/a.txt\"\n",
+	"data/a.txt": "applied ü\n",
+}
+
 // jobs has one line of YAML for each job, and the first release that supports it.
 var jobs = []struct {
 	since release
@@ -68,6 +78,7 @@ var jobs = []struct {
 	{11, `name: labelled, EVERY, command: 'true', labels: {team: billing}`},
 	{11, `name: former, MANUAL, command: 'true'`},
 	{11, `name: yearly, schedule: "0 0 1 1 *", command: 'test ! -e broken'`},
+	{12, `name: undone, EVERY, command: 'test ! -e undone', onMissed: run-all`},
 }
 
 // hookBody is the body of each report. It decodes to a report.

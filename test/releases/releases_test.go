@@ -64,6 +64,12 @@ func (w *world) upgrade() {
 		w.checkResults()
 	}
 	w.checkNothingElseStarted()
+	if w.release >= 12 {
+		w.checkUndoneFiring()
+	}
+	if w.hasAppliedVersion(w.release) {
+		w.checkAppliedScript()
+	}
 	if w.release >= 2 {
 		w.continueWork()
 	}
@@ -84,6 +90,25 @@ func (w *world) checkNothingElseStarted() {
 	for _, start := range w.started() {
 		isDue := start.Job == "tick" || start.Job == "hasty" || start.Job == "paused-here" && start.Node != w.nodes[0]
 		assert.True(w.t, isDue, "%+v should not have started", start)
+	}
+}
+
+// checkUndoneFiring checks that the stored mark of a run-all job keeps its failed firing a problem.
+func (w *world) checkUndoneFiring() {
+	problems := convert[[]api.OpenProblem](w.t, w.get(w.nodes[0], "/problems"))
+	isUndone := func(p api.OpenProblem) bool { return p.Job == "undone" && p.Code == api.CodeUndone }
+	assert.True(w.t, slices.ContainsFunc(problems, isUndone), "the undone firing should be among %+v", problems)
+}
+
+// checkAppliedScript checks that a run gets the files of the stored version.
+func (w *world) checkAppliedScript() {
+	w.post("/jobs/scripted/start", "")
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, name := range []string{"run.sh", "data/a.txt"} {
+		content, err := os.ReadFile(filepath.Join(w.environments["scripted"]["YACRON2_FILES"], name))
+		require.NoError(w.t, err)
+		assert.Equal(w.t, appliedFiles[name], string(content), "the copy of %s", name)
 	}
 }
 

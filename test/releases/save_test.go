@@ -22,6 +22,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/saveddata"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // save runs a release in all setups, and replaces its archive. That takes about a minute and a half.
@@ -50,6 +51,7 @@ type scene struct {
 	agents  []*oldAgent
 	first   *oldAgent // It leads, and gets the commands.
 	began   time.Time
+	key     string // signs the applied version
 
 	mu    sync.Mutex // guards saved.Reports
 	saved saved
@@ -99,6 +101,12 @@ func (s *scene) play() {
 	if s.release >= 11 && s.allRecords {
 		s.repairAndDismiss()
 	}
+	if s.hasAppliedVersion(s.release) {
+		s.apply()
+	}
+	if s.release >= 12 {
+		s.leaveFiringUndone()
+	}
 	if s.hasArchive(s.release) {
 		s.fillArchive()
 	}
@@ -120,6 +128,10 @@ func (s *scene) form() {
 	}
 	for _, a := range s.agents {
 		options := fmt.Sprintf("-config-dir %s -data-dir %s -name %s -advertise %s -listen %[4]s", a.configDir(), a.dataDir(), a.name, a.address)
+		if s.hasAppliedVersion(s.release) && a == s.first {
+			s.key = testutil.SSHKey(s.t, "deploy")
+			options += " -signer " + s.key + ".pub"
+		}
 		if s.roster && a == s.first {
 			a.do("cluster init %s", options)
 		} else if s.roster {
@@ -197,6 +209,31 @@ func (s *scene) repairAndDismiss() {
 	s.remove(brokenFile)
 	s.first.do("repair -auto-approve -lost -from %s -to %[1]s yearly", repairedFiring)
 	s.first.do("repair -auto-approve -dismiss -note obsolete -from %s -to %[1]s yearly", dismissedFiring)
+}
+
+// apply deploys a job with a script and a file.
+func (s *scene) apply() {
+	dir := s.t.TempDir()
+	for name, content := range appliedFiles {
+		writeFile(s.t, filepath.Join(dir, name), content)
+	}
+	s.first.do("apply -key %s -auto-approve %s", s.key, dir)
+	s.awaitCluster()
+	s.first.do("run -wait scripted")
+}
+
+// leaveFiringUndone leaves a failed firing that is still a problem although the job has succeeded since.
+func (s *scene) leaveFiringUndone() {
+	hasCode := func(code string) func([]api.OpenProblem) bool {
+		return func(problems []api.OpenProblem) bool {
+			return slices.ContainsFunc(problems, func(p api.OpenProblem) bool { return p.Job == "undone" && p.Code == code })
+		}
+	}
+	s.write(undoneFile, "")
+	await(s.first, "/problems", hasCode(api.OutcomeFailure))
+	s.remove(undoneFile)
+	await(s.first, "/problems", hasCode(api.CodeUndone))
+	s.first.do("pause -for 7d -note undone undone")
 }
 
 // fillArchive runs a job so often that only the archive has its first runs.

@@ -58,6 +58,9 @@ func (s setup) isCluster() bool { return len(s.nodes) > 1 }
 // hasArchive reports whether the setup has a snapshot, and records that only its archive keeps.
 func (s setup) hasArchive(r release) bool { return r >= 3 && s.allRecords && !s.isCluster() }
 
+// hasAppliedVersion reports whether the setup has appliedFiles.
+func (s setup) hasAppliedVersion(r release) bool { return r >= 12 && s.roster }
+
 // saved is what the old agents have shown and sent.
 type saved struct {
 	End      time.Time          // all agents had ended by then

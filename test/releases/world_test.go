@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +32,7 @@ type world struct {
 	release release
 	saved   saved
 	before  testcluster.Entries // what the old agents have started
+	copies  string              // the directory for the copies of the jobs' files
 	running map[string]*machine
 	agents  []*agent.Agent
 
@@ -55,8 +57,12 @@ func inWorld(t *testing.T, r release, s setup, dir string, test func(*world)) {
 	writeFile(t, hostFile, fmt.Sprintf("web: {listen: [], tokens: [{name: admin, scope: admin, value: %s}]}\n", token))
 	before, err := journal.Read()
 	require.NoError(t, err)
+	copies, err := os.MkdirTemp("", "y2-") //nolint:usetesting // All accounts must be able to enter its parent.
+	require.NoError(t, err)
+	require.NoError(t, os.Chmod(copies, 0o755))
+	t.Cleanup(func() { assert.NoError(t, os.RemoveAll(copies)) })
 	simnet.Bubble(t, func(t *testing.T) {
-		w := &world{setup: s, t: t, release: r, saved: readSaved(t), before: before, running: make(map[string]*machine),
+		w := &world{setup: s, t: t, release: r, saved: readSaved(t), before: before, copies: copies, running: make(map[string]*machine),
 			listeners: make(map[string]*simnet.Listener), environments: make(map[string]map[string]string)}
 		testcluster.SleepUntil(w.saved.End.Add(downtime))
 		defer func() {
@@ -77,7 +83,7 @@ func (w *world) start(nodes ...string) {
 		m := &machine{world: w, name: name}
 		a, err := agent.New(agent.Options{
 			ConfigDirs: []string{name + "/config"}, ConfigFiles: []string{"jobs.yaml", "crontab", hostFile},
-			DataDir: name + "/data", NodeName: name, Stdout: m, Stderr: m, Machine: m,
+			DataDir: name + "/data", NodeName: name, Stdout: m, Stderr: m, Machine: m, CopyDirs: []string{w.copies},
 		})
 		require.NoError(w.t, err, "configuration of %s", name)
 		require.NoError(w.t, a.Start(w.t.Context()), "start of %s", name)

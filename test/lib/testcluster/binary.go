@@ -40,6 +40,7 @@ var (
 		"0.9.0":  releasedAt("250da9e3"),
 		"0.10.0": releasedAt("5ed716c5"),
 		"0.11.0": releasedAt("ce3a169b"),
+		"0.12.0": releasedAt("96043f0c"),
 	}
 )
 
