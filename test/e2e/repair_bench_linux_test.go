@@ -88,14 +88,19 @@ func formerLoad(b *testing.B, n *testcluster.Node) *history.Annotation {
 	return load
 }
 
-// measurePlans measures the plan for all records, and the plan for the open problems. Both must list the whole outage.
+// firingsOfAPlan is the limit on the firings that one plan lists for all jobs together.
+const firingsOfAPlan = 50_000
+
+// measurePlans measures the plan for all records, and the plan for the open problems. Both must list the outage up to that limit.
 func (a largeAgent) measurePlans(b *testing.B, from time.Time, undonePerJob int) {
 	for _, q := range []api.RepairQuery{{From: from.Format(time.RFC3339)}, {}} {
 		plan, err := a.Client.RepairPlan(b.Context(), q)
 		require.NoError(b, err)
 		require.Empty(b, plan.Gaps, "periods without records")
 		require.Len(b, plan.Work, len(a.jobs), "entries of the plan")
-		require.Len(b, plan.Work[0].Firings, undonePerJob, "firings of the entry %+v", plan.Work[0])
+		listed := min(undonePerJob, firingsOfAPlan/len(a.jobs))
+		require.Len(b, plan.Work[0].Firings, listed, "firings of the entry %+v", plan.Work[0])
+		require.Equal(b, listed < undonePerJob, plan.Work[0].More, "whether the entry says that it has further firings")
 
 		name, path, args := "problems", "/repair", []string{"repair", "-dry-run"}
 		if q.From != "" {
