@@ -48,6 +48,9 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 	if !j.Forbid {
 		return false
 	}
+	if e.mayAwaitSlowGrant(j, firing) {
+		return true
+	}
 	decided := e.decided(j, firing)
 	runs := filter(slices.Concat(e.unusedGrants(j, firing), e.runsOf(j.Name)), func(r Run) bool { return r.Start.Before(decided) })
 	slices.Reverse(runs) // The newest run usually has the answer.

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// UnusedGrantLimit is how long an unused grant may hold up a job, if the holder has no majority but still reaches a voter.
+// UnusedGrantLimit is how long an unused grant may hold up a job, if the holder still reaches a voter.
 const UnusedGrantLimit = 30 * time.Second
 
 // unusedGrant checks the Forbid and Replace jobs of a node that is cut off from all but one voter. Each job must continue
@@ -76,5 +76,20 @@ func (e *Evidence) mayAwaitUnusedGrant(j Job, firing time.Time) bool {
 	return slices.ContainsFunc(e.cutsToOneVoter(), func(cut Fault) bool {
 		isPending := func(m api.Missed) bool { return m.At.Add(slack).After(firing) }
 		return within(firing, cut.From, e.grantDeadline(cut)) && slices.ContainsFunc(e.missed(j, cut.From.Truncate(j.Period), anyNode), isPending)
+	})
+}
+
+// mayAwaitSlowGrant is like mayAwaitUnusedGrant for a node with slow links. Such a node can be granted a firing until its
+// starting deadline, and learns of the grant too late to use it. The rule audit still demands a record of each skip.
+func (e *Evidence) mayAwaitSlowGrant(j Job, firing time.Time) bool {
+	return slices.ContainsFunc(e.Shown[j.Name].Missed, func(m api.Missed) bool {
+		if isPending := m.Firing.Before(firing) && m.At.Add(slack).After(firing); !isPending {
+			return false
+		}
+		lastGrant := m.Firing.Add(j.Deadline)
+		mayHoldGrant := func(cut Fault) bool { return cut.Delay > 0 && firing.Before(lastGrant.Add(cut.Delay+UnusedGrantLimit)) }
+		return slices.ContainsFunc(e.runners(j, m.Firing.Time, lastGrant), func(node string) bool {
+			return slices.ContainsFunc(e.faults(node, m.Firing.Time, lastGrant, Cut), mayHoldGrant)
+		})
 	})
 }

@@ -59,6 +59,24 @@ func TestReplaceSkipsOnlyUntilAnUnusedGrantIsGivenUp(t *testing.T) {
 	}
 }
 
+func TestSkipsOnlyUntilAGrantOnASlowLinkIsGivenUp(t *testing.T) {
+	for _, c := range []struct {
+		slowNode         string
+		recorded, firing float64
+		mayBeSkipped     bool
+	}{{"a", 95, 92, true}, {"a", 89, 92, false}, {"a", 110, 100, false}, {"c", 95, 92, false}} {
+		w := healthy()
+		job := Job{Name: "sync", Period: 4 * time.Second, Deadline: 5 * time.Second, Nodes: []string{"a", "b"}}
+		w.fault(Cut, 40, 130, c.slowNode).lastFault().Delay = 3 * time.Second
+		w.giveUpGrant(c.recorded, 112)
+
+		job.Forbid, job.Replace = true, false
+		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(job, at(c.firing)), "whether Forbid may skip with %+v", c)
+		job.Forbid, job.Replace = false, true
+		assert.Equal(t, c.mayBeSkipped, w.mayBeReplaced(job, at(c.firing)), "whether Replace may skip with %+v", c)
+	}
+}
+
 func TestForbidSkipsWhileANodeWithAFastClockHoldsAGrant(t *testing.T) {
 	for _, c := range []struct {
 		jump, firing float64

@@ -268,6 +268,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
 		{"replace-overlap", func(w *world) { w.hang("a", 60.3, Terminated).fault(Kill, 58, 59, "a") }},
+		{"replace-overlap", func(w *world) { w.hang("a", 60.3, Terminated).fault(DiskHang, 40, 52, "a").fault(Kill, 58, 59, "a") }},
 		{"replace-overlap", func(w *world) { w.hang("b", 62, 0) }},
 		{"replace-overlap", func(w *world) { w.run("replace", "a", 0, 1, 60.5, 0) }},
 		{"wrong-replace", func(w *world) { w.erase("replace").hang("a", 62.5, 0).run("replace", "a", 60, 1, 63, 0) }},
@@ -404,7 +405,11 @@ func TestOnlyJudgedFiringsCountAsAQueue(t *testing.T) {
 
 func TestDocumentedBehaviourPasses(t *testing.T) {
 	for name, change := range map[string]func(*world){
-		"no fault":                     func(*world) {},
+		"no fault": func(*world) {},
+		"an overlap after a crash on a hanging disk": func(w *world) {
+			w.Setup.Rules = []string{"replace-overlap"}
+			w.hang("a", 60.3, Terminated).fault(DiskHang, 50, 58.5, "a").fault(Kill, 58, 59, "a")
+		},
 		"a recorded miss":              func(w *world) { w.erase("tick").miss("tick", "").fault(Kill, 59, 70, "a") },
 		"a miss that may have run":     func(w *world) { w.miss("tick", "it may have run").fault(Cut, 59, 90, "a") },
 		"PreferLeader on both sides":   func(w *world) { w.fault(Cut, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) },

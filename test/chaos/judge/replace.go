@@ -54,7 +54,8 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 		return false
 	}
 	decided := firing.Add(slack)
-	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) || e.mayAwaitUnusedGrant(j, firing) {
+	mayAwaitGrant := e.mayAwaitUnusedGrant(j, firing) || e.mayAwaitSlowGrant(j, firing)
+	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) || mayAwaitGrant {
 		return true
 	}
 	owner := e.ownerAround(j, firing)

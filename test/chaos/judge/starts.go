@@ -133,6 +133,9 @@ func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
 	runs := e.runsOf(j.Name)
 	for i, r := range runs {
 		for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
+			if e.endedOnHungDisk(old.Node, old.Start, old.Start) { // The next agent knows nothing of the old process.
+				continue
+			}
 			isExcused := e.mayBeUnheard(old, r) && !e.mustWaitFor(j, old, r) || e.startedTogetherWithoutMajority(old, r)
 			if old.Node == r.Node || !isExcused {
 				found(old, r)
