@@ -50,6 +50,20 @@ func TestButtonsOfTheListFollowTheFilters(t *testing.T) {
 	examineEverywhere(t, p, "run-now-undone")
 }
 
+// The rows keep their order while the pointer moves over them, but the buttons must follow each change.
+func TestButtonsOfTheListCoverANewFailure(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "dump", Schedule: never, Command: "echo no space; false"})
+	p := open(t, n, browser.Options{})
+	p.SeeText(headline, "All is well")
+	browser.Eval[int](p, "setInterval(() => one('.rows').dispatchEvent(new PointerEvent('pointermove')), 50)")
+
+	press(p, "dump", "run-button")
+	p.SeeText(headline, "1 job needs attention")
+	p.Click(browser.TestID("tail-button"))
+	p.SeeText(browser.TestID("tail-lines"), "no space")
+}
+
 func TestPlannedPauseOfOneHostIsNotOffered(t *testing.T) {
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "rotate", Schedule: "30 * * * *", Policy: "Local", Command: "true"})

@@ -88,8 +88,6 @@ export class JobList extends HTMLElement {
   #openGroups = new Set();
   /** The chains that the user has opened or closed, by their first job. @type {Map<string, boolean>} */
   #chosenChains = new Map();
-  /** The jobs that pass the filters, including the steps of chains and the hosts of groups. All buttons act on these. @type {Entry[]} */
-  #selected = [];
   #moved = -Infinity;
   #due = false;
   #drawing = false;
@@ -240,12 +238,20 @@ export class JobList extends HTMLElement {
     });
   }
 
+  /** The jobs that pass the filters now, even if the rows have not been reordered yet. All buttons act on these. */
+  #selected() {
+    return store.list().filter(this.#filterFor(this.query.show));
+  }
+
   #failing() {
-    return this.#selected.filter((entry) => entry.failing).map((entry) => entry.job.name);
+    const failing = this.#selected().filter((entry) => entry.failing);
+    return sorted(failing, this.query.sort).map((entry) => entry.job.name);
   }
 
   #undone() {
-    return this.#selected.map(({ job }) => job).filter((job) => undoneOf(job).length > 0);
+    return this.#selected()
+      .map(({ job }) => job)
+      .filter((job) => undoneOf(job).length > 0);
   }
 
   /** Translates the filters for a repair. The agent knows neither the search nor the states, so these need names. */
@@ -377,7 +383,6 @@ export class JobList extends HTMLElement {
     const tall = pixels('--tall');
 
     const matching = this.#matching();
-    this.#selected = matching.flatMap((entry) => entry.chain?.steps ?? entry.members ?? entry);
     const stranded = matching.filter((entry) => this.#group(entry) === 'stranded');
     let items = this.#nodeItems('problems', tall, low);
     for (const [group, heading] of groups) {
