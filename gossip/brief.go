@@ -68,7 +68,7 @@ type briefer struct {
 }
 
 func newBriefer(state wireState, pinned *Pinned) *briefer {
-	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[*Pool]*poolList)}
+	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember, len(state.Members)), pools: make(map[*Pool]*poolList)}
 	b.state.Members = nil
 	b.state.Lacks = nil
 	for _, member := range state.Members {

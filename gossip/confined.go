@@ -95,7 +95,7 @@ func (l *link) pacedPeers() int {
 
 // These delays are per confined worker, because a view and a beat of the store each cost time for every worker.
 const (
-	confinedViewGap = 500 * time.Microsecond // between two views that the rows of confined workers cause
+	confinedViewGap = time.Millisecond       // between two views that the rows of confined workers cause
 	confinedBeatGap = 250 * time.Microsecond // before a beat
 )
 

@@ -154,7 +154,7 @@ func (e *Events) ViewChanged() {
 		e.publish(api.Event{Kind: api.EventRole, At: at, Role: &role})
 	}
 	before := e.members
-	e.members = make(map[string]api.Member)
+	e.members = make(map[string]api.Member, len(c.Peers))
 	for _, p := range c.Peers {
 		m := api.Member{Host: p.Host, NodeName: p.NodeName, Status: p.Status, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock}
 		e.members[p.Host] = m

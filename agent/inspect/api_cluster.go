@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/roster"
@@ -55,6 +56,7 @@ func APICluster(v *election.View, failure error) api.Cluster {
 	}
 	c.Agreeing, c.Worker = v.Agreeing(), v.Worker()
 	c.Confined = v.Confined()
+	c.Peers = slices.Grow(c.Peers, len(v.Peers()))
 	for _, p := range v.Peers() {
 		c.Peers = append(c.Peers, api.Peer{
 			Host:           p.Host,
