@@ -19,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/command"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -94,13 +95,13 @@ func newAgent(host string) (*agent.Agent, error) {
 	return retrier.agent, err
 }
 
-// reloadRetrier reads the log of an agent, and repeats a failed reload after a minute. A real agent does that itself, but an
-// agent with a Machine does not watch its files. In a busy rack, reading a file can time out.
+// reloadRetrier reads the log of an agent, and reloads the agent a while after it could not read a file in time. That happens
+// only because the agents of a rack wait for the same processors.
 type reloadRetrier struct{ agent *agent.Agent }
 
 func (r *reloadRetrier) Write(log []byte) (int, error) {
-	if bytes.Contains(log, []byte("reload failed")) {
-		time.AfterFunc(time.Minute, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
+	if bytes.Contains(log, []byte("could not be read within")) {
+		time.AfterFunc(readfile.Timeout, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
 	}
 	return len(log), nil
 }
