@@ -123,8 +123,8 @@ func jobWithPendingWork(db *history.DB) string {
 	return ""
 }
 
-// hasSucceeded reports whether the run of the work has succeeded. The history records the end of a run before the state does,
-// so an agent that was killed in between has left the work granted.
+// hasSucceeded reports whether the history has a success for the work. The history records the end of a run before the state
+// does. If the agent was killed in between, the state still shows the work as granted.
 func hasSucceeded(db *history.DB, work core.Work) bool {
 	if work.Phase != core.Granted {
 		return work.Result == core.Succeeded

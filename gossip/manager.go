@@ -262,7 +262,9 @@ func (m *Manager) SetJobSet(set JobSet) {
 	var before JobSet
 	m.table.update(func(s *ownState) {
 		before = JobSet{s.JobSetID, s.appliedID, s.NoSharedJobs}
-		s.JobSetID, s.appliedID, s.NoSharedJobs = set.ID, set.AppliedID, set.Empty
+		s.JobSetID = set.ID
+		s.appliedID = set.AppliedID
+		s.NoSharedJobs = set.Empty
 	})
 	for _, l := range m.links() {
 		if !l.toConfined() {

@@ -73,7 +73,9 @@ func (r *Replica) reroute() {
 		r.names, r.renamed = names, true
 	}
 	configured, before := []string{r.cfg.NodeName}, r.routes
-	r.routes, r.senders, r.complete = make(map[string]route), make(map[string]string), true
+	r.routes = make(map[string]route, len(peers))
+	r.senders = make(map[string]string, len(peers))
+	r.complete = true
 	for i := range peers {
 		p, name := &peers[i], r.names[peers[i].Host]
 		switch {

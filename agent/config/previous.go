@@ -31,7 +31,7 @@ func CheckOlderMembers(members []string, files *Bundle) error {
 	return fmt.Errorf("%w: version 0.11 cannot load %s, and runs on %s", ErrOlderMember, setting, names)
 }
 
-// newSetting names a setting of the files that version 0.11 cannot load, with its place. It returns "" if there is none.
+// newSetting returns the name and the position of a setting that version 0.11 cannot load, or "" if the files have none.
 func (b *Bundle) newSetting() string {
 	l := newPortableLoader(Sources{})
 	l.files.bundle(b)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 
@@ -55,23 +54,7 @@ func (s section) filter(from *sender, message json.RawMessage) (json.RawMessage,
 			return nil, err
 		}
 	}
-	return joinParts(parts), nil
-}
-
-// joinParts is like json.Marshal, but saves validating the values again. The names come from the table, and need no escapes.
-func joinParts(parts map[string]json.RawMessage) json.RawMessage {
-	if parts == nil {
-		return json.RawMessage("null")
-	}
-	object := []byte("{")
-	for i, name := range slices.Sorted(maps.Keys(parts)) {
-		if i > 0 {
-			object = append(object, ',')
-		}
-		object = append(object, `"`+name+`":`...)
-		object = append(object, parts[name]...)
-	}
-	return append(object, '}')
+	return json.Marshal(parts)
 }
 
 // allowedFields returns a copy of a struct in which the fields that a section does not allow are zero.

@@ -76,8 +76,9 @@ func stateOf(name string, links *readfile.Links) (state fileState) {
 	}
 	state.target, _ = links.Resolve(name) // after an error, the other fields detect changes
 	state.owner, _ = config.FileOwner(info)
-	var isLarge bool
-	if state.version, isLarge = readfile.VersionOfLarge(name, info); !isLarge && state.mode.IsRegular() {
+	if version, isLarge := readfile.VersionOfLarge(name, info); isLarge {
+		state.version = version
+	} else if state.mode.IsRegular() {
 		if text, err := readfile.Regular(name, config.MaxFileSize); err == nil {
 			state.sum = sha256.Sum256(text)
 		}

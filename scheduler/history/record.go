@@ -190,10 +190,10 @@ func (h *DB) Crowded(newest []Record) []bool {
 	defer h.mu.RUnlock()
 	counts := make(map[limitedList]int)
 	for _, r := range newest {
-		counts[h.listOf(r)]++
+		counts[h.limitedListOf(r)]++
 	}
 	return lists.Map(newest, func(r Record) bool {
-		list := h.listOf(r)
+		list := h.limitedListOf(r)
 		return counts[list] >= list.assured*3/4
 	})
 }
@@ -205,8 +205,9 @@ type limitedList struct {
 	assured   int
 }
 
-// listOf returns the list of a record; mu is held.
-func (h *DB) listOf(r Record) limitedList {
+// limitedListOf returns the list of a record. It treats some lists as one, such as the polls and the runs of a job, which
+// only makes their records crowded earlier. mu is held.
+func (h *DB) limitedListOf(r Record) limitedList {
 	list, records := limitedList{job: r.Job()}, &h.records.own
 	if r.Node() != h.self {
 		records = &h.records.others

@@ -312,8 +312,8 @@ func (c *Copies) forget(made *Copy) bool {
 	return true
 }
 
-// Close removes all copies, except those of runs that outlive this agent and those that remain after closeLimit. These copies
-// become leftovers.
+// Close removes copies for at most closeLimit. It keeps the copies of runs that outlive this agent. The next agent treats all
+// remaining copies as leftovers.
 func (c *Copies) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)
 	defer cancel()

@@ -76,9 +76,9 @@ const RecordedPiece = 32 << 10
 
 // Recorder stores the whole output of a run.
 type Recorder interface {
-	// Record stores lines of output. number is that of the first line, counting from 0. If partial is set, the batch is only
-	// a piece of one long line, and more pieces follow. Calls are made in order and never concurrently. Processing of the
-	// run's output blocks until each call returns.
+	// Record stores a batch of output lines. The argument number is the index of the first line, counting from 0. If partial
+	// is set, the batch is only a piece of one long line, and more pieces follow. Calls are made in order and never
+	// concurrently. No further output is processed until a call returns.
 	Record(number uint64, batch Batch, partial bool)
 	// Last returns some of the last lines that it has, and the number of all. An adopted run continues after them.
 	Last() (lines []Line, count uint64)

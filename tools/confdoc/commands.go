@@ -21,7 +21,7 @@ This page contains what ` + "`yacron2 help COMMAND`" + ` prints. [Command line](
 Each command names those of the following options that it accepts.
 `
 
-// minSharers is the number of commands that must describe an option in the same words for it to be a common option.
+// An option is common if at least minSharers commands describe it in the same words.
 const minSharers = 3
 
 var (

@@ -215,21 +215,23 @@ func (a *Archive) Evicted(r history.Record) {
 }
 
 // flush writes all pending records.
-func (a *Archive) flush() error {
-	return a.write(func(pending []history.Record, _ map[history.Record]bool) (now, later []history.Record) {
-		return pending, nil
-	})
-}
+func (a *Archive) flush() error { return a.write(false) }
 
-// write writes the pending records that split selects. After an error they stay pending, up to maxPending.
-func (a *Archive) write(split func(pending []history.Record, evicted map[history.Record]bool) (now, later []history.Record)) error {
+// write writes the pending records, or only the urgent ones. After an error they stay pending, up to maxPending.
+func (a *Archive) write(onlyUrgent bool) error {
 	a.flushing.Lock()
 	defer a.flushing.Unlock()
 	a.mu.Lock()
-	pending, evicted := a.pending, a.evicted
-	a.writing, a.pending, a.evicted = pending, nil, make(map[history.Record]bool)
+	records, evicted := a.pending, a.evicted
+	a.writing = records
+	a.pending = nil
+	a.evicted = make(map[history.Record]bool)
 	a.mu.Unlock()
-	records, later := split(pending, evicted) // It may call the history, which calls Keep under its own lock.
+
+	var later []history.Record
+	if onlyUrgent {
+		records, later = a.splitOffUrgent(records, evicted) // It calls the history, which calls Keep under its own lock.
+	}
 	a.mu.Lock()
 	for _, r := range records {
 		delete(a.fresh, r)

@@ -32,7 +32,7 @@ func (a *Archive) writeInBackground() {
 			_ = a.flushWithCursors() // write logs errors, and the cursors stay pending
 			written = time.Now()
 		default:
-			_ = a.write(a.splitOffUrgent)
+			_ = a.write(true) // only the urgent records
 		}
 		if !a.mustWriteAll() {
 			a.wait(writeEvery-writeSoon-time.Since(written), a.queued)
