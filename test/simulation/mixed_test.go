@@ -74,6 +74,18 @@ func (a *agent) replacing(p *process) {
 	}
 }
 
+// checkRunOnce checks that a single agent does not start several firings of a run-once job together.
+func (a *agent) checkRunOnce(starts []core.Start) {
+	started := make(map[core.JobID]bool)
+	for _, s := range starts {
+		isFiring := s.Attempt == 1 && (s.Kind == core.Scheduled || s.Kind == core.CatchUp)
+		if a.store == local && isFiring && !a.jobs[s.Job].ever(func(j *core.Job) bool { return j.OnMissed != core.RunOnce }) {
+			a.check(!started[s.Job], "run-once started several firings", s.Run)
+			started[s.Job] = true
+		}
+	}
+}
+
 // checkCause checks that the settings of a job explain why it did not start.
 func (w *world) checkCause(run core.Run, o core.Outcome, j *job) {
 	ran := func(f func(*process) bool) bool {

@@ -272,6 +272,7 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 			a.loop.Delivered(e.Publish)
 		})
 	}
+	a.checkRunOnce(e.Start)
 	if len(e.Start) > 0 && a.survives() {
 		for _, start := range e.Start {
 			if core.LaneOf(start.Chain) != core.Alone {

@@ -18,6 +18,41 @@ func inFile(t *testing.T, a *Archive, r history.Record) (found bool) {
 	return found
 }
 
+// A peer can get an evicted record only from the file, so it must not have to wait for the next write.
+func TestAnswerToAPeerWritesEvictedRecords(t *testing.T) {
+	a := openOld(t)
+	fill(t, a)
+	record := ran("a", 0, history.Success)
+	a.Keep(record)
+	for _, isEvicted := range []bool{false, true} {
+		if isEvicted {
+			a.Evicted(record)
+		}
+		_, err := a.Answer(Request{})
+		check(t, err)
+		if got := inFile(t, a, record); got != isEvicted {
+			t.Errorf("the record is in the file: %v, want %v", got, isEvicted)
+		}
+	}
+}
+
+func TestAWholeBatchIsWrittenSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := openOld(t)
+		fill(t, a)
+		a.Start()
+		var record history.Record
+		for i := range maxBatch { // Each has its own job, so that the history would evict none.
+			record = ran(fmt.Sprint("job-", i), i, history.Success)
+			a.Keep(record)
+		}
+		<-time.After(2 * writeSoon)
+		if !inFile(t, a, record) {
+			t.Error("the batch is pending")
+		}
+	})
+}
+
 func TestRecordsArePendingUntilTheyAreOldOrEvicted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := openOld(t)
