@@ -19,7 +19,6 @@ import (
 	"github.com/yacron2/yacron2/command"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -99,9 +98,11 @@ func newAgent(host string) (*agent.Agent, error) {
 // only because the agents of a rack wait for the same processors.
 type reloadRetrier struct{ agent *agent.Agent }
 
+const reloadAfter = 10 * time.Second
+
 func (r *reloadRetrier) Write(log []byte) (int, error) {
 	if bytes.Contains(log, []byte("could not be read within")) {
-		time.AfterFunc(readfile.Timeout, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
+		time.AfterFunc(reloadAfter, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
 	}
 	return len(log), nil
 }
