@@ -80,3 +80,13 @@ func TestConfinedWorkersMayRepeatAFiringOnlyWithoutAnyVoter(t *testing.T) {
 		assert.Equal(t, c.mayRepeat, w.mayRepeat(first, second), "whether the firing may run twice after %s have stopped", name)
 	}
 }
+
+func TestForbidSkipsUntilTheNodeOfALostRunHasHadAMajority(t *testing.T) {
+	for cut, mayBeSkipped := range map[float64]bool{101: true, 118: false} {
+		w := healthy().erase("forbid")
+		w.To = at(150)
+		w.run("forbid", "c", 60, 1, 60, 0)
+		w.fault(Kill, 60, 70, "c").fault(Kill, 65, 100, "a", "b").fault(Cut, cut, 130, "c")
+		assert.Equal(t, mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(120)), "whether a firing may be skipped after a cut at %v", cut)
+	}
+}

@@ -70,6 +70,18 @@ func (e *Evidence) quorate(from, to time.Time) bool {
 	return e.isQuorum(len(e.healthy(e.voters(from, to), from, to)), from, to)
 }
 
+// afterLossOfMajority returns t if the cluster had a majority at that time. Otherwise it returns when the node had certainly
+// been part of a majority again.
+func (e *Evidence) afterLossOfMajority(node string, t time.Time) time.Time {
+	if e.quorate(t, t) {
+		return t
+	}
+	for t.Before(e.To) && (!e.quorate(t, t) || e.unsettled(node, t, t, outages...)) {
+		t = t.Add(slack)
+	}
+	return t
+}
+
 // isQuorum reports whether a number of voters was enough for Leader jobs during a period.
 func (e *Evidence) isQuorum(n int, from, to time.Time) bool {
 	if e.Setup.Store != "" {

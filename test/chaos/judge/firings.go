@@ -58,6 +58,7 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
 		if !e.steady(r.Start, known) {
 			known = e.undisturbedFor(e.Setup.Failover, r.Node, known, downs...) // The node needs a majority to store the end.
+			known = e.afterLossOfMajority(r.Node, known)
 		}
 		return known.After(firing)
 	})
