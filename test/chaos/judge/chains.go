@@ -195,7 +195,7 @@ func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
 }
 
 // givenUp reports whether a step was missed in a round, was blocked or skipped by an edit, has used its last attempt without
-// success, has a retry that a lost state may have started or whose grant was given up, or is not retried because it has moved to
+// success, has a retry that a lost or unstored state may have started or whose grant was given up, or is not retried because it has moved to
 // another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
@@ -208,8 +208,9 @@ func (e *Evidence) givenUp(j Job, round time.Time) bool {
 		}
 		lastAttempt := s.Attempt > j.Retries
 		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
+		unstored := s.Outcome == api.OutcomeLost && s.StartedAt.IsZero() && e.endedWithoutReserve(anyNode, round, s.FinishedAt.Time)
 		endedAndMoved := s.Outcome != "" && e.closedByMove(j, round)
-		return lastAttempt || fenced || endedAndMoved || e.isReleasedRetry(s)
+		return lastAttempt || fenced || unstored || endedAndMoved || e.isReleasedRetry(s)
 	})
 }
 
