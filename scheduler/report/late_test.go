@@ -58,6 +58,14 @@ func TestIDOfLateJob(t *testing.T) {
 	}
 }
 
+func TestIDSurvivesARename(t *testing.T) {
+	before, after, other := failed("dump"), failed("backup"), failed("backup")
+	after.FirstJob = "dump"
+	if before.ID() != after.ID() || before.ID() == other.ID() {
+		t.Errorf("IDs %s, %s and %s", before.ID(), after.ID(), other.ID())
+	}
+}
+
 func TestShellIsToldOfLateJob(t *testing.T) {
 	find := func(r *Report) string {
 		var found []string

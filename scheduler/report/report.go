@@ -33,7 +33,7 @@ type Report struct {
 	Hook Hook
 
 	Job      string
-	FirstJob string   // the first name of a renamed job, which identifies its alerts; may be ""
+	FirstJob string   // the first name of a renamed job, which identifies its reports and alerts; may be ""
 	Line     string   // the command, if it is a line for Shell
 	Argv     []string // the command, if it is a list
 	Shell    string
@@ -107,7 +107,7 @@ type Output struct {
 	Text     string
 }
 
-// ID identifies the report: 32 hex digits, the same each time that it is sent.
+// ID identifies the report: 32 hex digits, the same each time that it is sent, even after its job was renamed.
 func (r *Report) ID() string {
 	about := cmp.Or(r.Grant, r.RunID)
 	switch {
@@ -118,7 +118,7 @@ func (r *Report) ID() string {
 	case about == "":
 		about = r.Firing.UTC().Format(time.RFC3339) + r.MissedOn
 	}
-	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + r.Job + "\x00" + about + r.route()))
+	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + cmp.Or(r.FirstJob, r.Job) + "\x00" + about + r.route()))
 	return hex.EncodeToString(sum[:16])
 }
 
