@@ -96,14 +96,14 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 
 // hasRecordsOf reports whether this node has the records of some recent requests in the period of a chain. Time alone proves
 // nothing, because records can be held up for any length of time. The newest request must have its run here, if it had one. The
-// older ones are not known individually, so their records must also have had time to arrive.
+// older ones are not known individually, so their records must also have had time to arrive, and must not lie in a gap.
 func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, sources recordSources) bool {
 	switch {
 	case repeat.First.After(c.Period.Last), repeat.Last.Before(c.Period.First):
 		return false
 	case r.isOwn(c.chainSource):
 		return true
-	case r.now.Sub(repeat.At) < scheduler.RecordsSettle:
+	case r.now.Sub(repeat.At) < scheduler.RecordsSettle, r.mayLackOlderRequests(repeat):
 		return false
 	case repeat.LeftNoRun:
 		return true
@@ -117,6 +117,13 @@ func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, so
 		}
 	}
 	return false
+}
+
+// mayLackOlderRequests reports whether a repeat combines several firings, and this node has a gap in which some of them may
+// have been requested.
+func (r *repairInquiry) mayLackOlderRequests(repeat scheduler.Repeat) bool {
+	overlaps := func(gap history.Gap) bool { return gap.To.After(repeat.First) && gap.From.Before(repeat.At) }
+	return repeat.First.Before(repeat.Last) && slices.ContainsFunc(r.coverage.Gaps, overlaps)
 }
 
 // period returns the period that covers those of all chains.
