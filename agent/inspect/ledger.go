@@ -151,8 +151,9 @@ func (s *snapshot) hasOnlySuccesses(src chainSource) bool {
 }
 
 // horizonOf returns the horizon of a chain, which is the time after which the recent history contains all of its records. It
-// is zero if no record has been evicted.
+// is zero if no record has been evicted or lost.
 func (s *snapshot) horizonOf(src chainSource) (horizon time.Time) {
+	horizon = s.lostUntil(src)
 	kept := max(1, s.assuredPerJob()-1) // The history also keeps the newest success.
 	for _, job := range src.members {
 		records, name := s.historyOf(src, job), job.Job.Name
@@ -170,6 +171,15 @@ func (s *snapshot) horizonOf(src chainSource) (horizon time.Time) {
 		}
 	}
 	return timing.Earlier(horizon, s.now)
+}
+
+// lostUntil returns the time up to which this node may have lost its own records of a chain, or the zero time. The other
+// nodes of a cluster return such records, but only to the archive.
+func (s *snapshot) lostUntil(src chainSource) time.Time {
+	if s.runs.alone || !s.isOwn(src) {
+		return time.Time{}
+	}
+	return s.cfg.History.LocalKV.Fence()
 }
 
 // recentChain returns a chain with its recent records. It omits the polls and skips from before the horizon, and some of the

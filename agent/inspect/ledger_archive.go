@@ -24,8 +24,8 @@ const (
 	maxArchivedHosts = 16
 	// startsEarly is how much earlier than its firing a run may have started, according to the clock of its node.
 	startsEarly = time.Minute
-	// A summary is rebuilt after summaryLife. If it includes pending work, or the archive is still catching up, it can change
-	// without a new record in the recent history, and is rebuilt after pendingLife.
+	// A summary is rebuilt after summaryLife. If it includes pending work, or the archive may still get older records,
+	// it can change without a new record in the recent history, and is rebuilt after pendingLife.
 	summaryLife = time.Hour
 	pendingLife = time.Minute
 )
@@ -178,7 +178,8 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	for id := range affecting(recent, cut) {
 		o.known[id] = true
 	}
-	if s.coverage().CatchingUp || o.has(func(e ledger.Entry) bool { return e.GoesOn() }) {
+	mayGetRecords := s.coverage().CatchingUp || o.from.Before(s.lostUntil(src))
+	if mayGetRecords || o.has(func(e ledger.Entry) bool { return e.GoesOn() }) {
 		o.expires = timing.Earlier(o.expires, time.Now().Add(pendingLife))
 	}
 	o.basis = s.basisOf(o, recent)

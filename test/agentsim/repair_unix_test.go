@@ -5,9 +5,12 @@ package agentsim
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -71,6 +74,43 @@ func TestStateRefusesARepairWhoseNodeLacksTheRecords(t *testing.T) {
 	}
 }
 
+// A state combines the oldest of many requests. The second node has the record of the newest request among them, but has
+// missed the others and cannot ask for them. It takes their results for unknown, so only -lost would repeat them.
+func TestStateRefusesARepairWhoseNodeHasAGap(t *testing.T) {
+	testutil.Costly(t)
+	term := newTerminal(t)
+	term.pause = 100 * time.Millisecond
+	play(t, setup{name: "store", size: 2, leases: true, page: 8 << 10, scripted: true}, 1, func(w *world) {
+		f := &fleet{world: w}
+		w.editions[0] = edition{"j": {"schedule": every(5)}}
+		w.behave = func(attempt) (milliseconds, failsOneIn uint32) {
+			return 0, map[bool]uint32{true: 1}[time.Since(w.began).Truncate(time.Minute) == time.Minute]
+		}
+		first, second := w.nodes[0], w.nodes[1]
+		for _, n := range w.nodes {
+			n.load()
+			n.start()
+			sleep(5 * time.Second)
+		}
+		sleep(2 * time.Minute)
+
+		firing := f.minute(1)
+		second.running.pageless.Store(true)
+		second.running.unread.Store(true)
+		sleep(time.Minute) // A read that has already begun still returns its page.
+		term.expect(first, "repair -from "+firing+" -to "+firing, 0, "Repaired 1 of 1")
+		sleep(recordsLag)
+		second.running.unread.Store(false)
+		term.expect(first, "repair -from "+firing, 0, "Repaired 11 of 11")
+		sleep(2 * scheduler.RecordsSettle)
+
+		plan := get[api.RepairPlan](second, "/repair?lost=true&from="+firing+"&to="+firing)
+		require.Len(t, plan.Work, 1, "the work that the second node plans")
+		path := "/jobs/j/firings/" + firing + "/repair?if_unchanged=" + plan.Work[0].Firings[0].Fingerprint
+		assert.ErrorContains(t, second.running.call(http.MethodPost, path, nil, nil), "may have been started since")
+	})
+}
+
 func TestDismissalEndsAProblemUntilTheNextFailure(t *testing.T) {
 	testutil.Costly(t)
 	term := newTerminal(t)
@@ -115,6 +155,31 @@ func TestDismissalEndsAProblemUntilTheNextFailure(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A host that has lost the record of its success gets it back from the other nodes, but only into its archive. A repair
+// then finds nothing to run or to dismiss, so the problem must end too.
+func TestSuccessThatOnlyOtherNodesHaveKeptIsNoProblem(t *testing.T) {
+	playRepairShop(t, "voter", func(s *repairShop) {
+		s.policy = everyNode
+		s.define(object{"name": "j", "schedule": "3,5 * * * *", "onMissed": "run-all"})
+		n, beforeRun := s.victim, s.t.TempDir()
+		synctest.Wait()
+		testutil.Must(s.t, os.CopyFS(beforeRun, os.DirFS(n.dataDir())))
+		s.sleepUntil(4 * time.Minute)
+
+		// This is what remains of a crash on a disk that took no more writes.
+		n.crash(true)
+		testutil.Must(s.t, os.CopyFS(n.dataDir(), os.DirFS(beforeRun)))
+		marker := filepath.Join(n.dataDir(), "history.db.marker-")
+		testutil.Must(s.t, os.Rename(marker+"0", fmt.Sprint(marker, time.Now().UnixMilli())))
+		n.start()
+		s.sleepUntil(12 * time.Minute)
+
+		require.True(s.t, s.hasLogged("it may have run"), "whether the host has recorded the firing as unknown")
+		assert.Empty(s.t, get[api.RepairPlan](n, "/repair?lost=true").Work, "the work of a repair")
+		s.expectProblemOfJ("at the end", false)
+	})
 }
 
 func (s *repairShop) expectProblemOfJ(when string, want bool) {
