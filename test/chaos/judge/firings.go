@@ -124,7 +124,8 @@ func unrecordedFiring(e *Evidence) Verdict {
 				continue
 			}
 			v.Cases++
-			recorded := len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost)
+			failedToStart := e.recorded(j, firing, node, api.OutcomeFailure) // The rule false-record judges whether that is true.
+			recorded := failedToStart || len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost)
 			if !recorded && !e.missMayBeWiped(j, firing, node) {
 				v.add(j.Name, firing, node, firing, "did not run, and no node has a record of it")
 			}
