@@ -56,7 +56,7 @@ func TestButtonsOfTheListCoverANewFailure(t *testing.T) {
 	n := alone(t, testcluster.Job{Name: "dump", Schedule: never, Command: "echo no space; false"})
 	p := open(t, n, browser.Options{})
 	p.SeeText(headline, "All is well")
-	browser.Eval[int](p, "setInterval(() => one('.rows').dispatchEvent(new PointerEvent('pointermove')), 50)")
+	browser.Eval[int](p, "setInterval(() => document.querySelector('job-list .rows').dispatchEvent(new PointerEvent('pointermove')), 50)")
 
 	press(p, "dump", "run-button")
 	p.SeeText(headline, "1 job needs attention")
