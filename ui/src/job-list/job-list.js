@@ -594,10 +594,11 @@ export class JobList extends HTMLElement {
     this.#node.hidden = names.length < 2;
     this.#node.value = this.query.node;
     this.#drawLabels();
-    const failing = this.#failing();
-    this.#repair.hidden = this.#undone().length === 0;
+    const selected = this.#selected();
+    const failing = selected.filter((entry) => entry.failing);
+    this.#repair.hidden = !selected.some(({ job }) => undoneOf(job).length > 0);
     this.#tail.hidden = failing.length === 0;
-    this.#mitigate.hidden = !failing.some((name) => store.mayOperateOn(name));
+    this.#mitigate.hidden = !failing.some(({ job }) => store.mayOperateOn(job.name));
   }
 
   /** Offers the labels of all jobs. The URL can also name a label that no job has. */
