@@ -107,7 +107,8 @@ type Output struct {
 	Text     string
 }
 
-// ID identifies the report: 32 hex digits, the same each time that it is sent, even after its job was renamed.
+// ID identifies the report: 32 hex digits, the same each time that it is sent. A rename changes the ID of a list
+// or of a problem, because those have no FirstJob.
 func (r *Report) ID() string {
 	about := cmp.Or(r.Grant, r.RunID)
 	switch {
@@ -118,13 +119,16 @@ func (r *Report) ID() string {
 	case about == "":
 		about = r.Firing.UTC().Format(time.RFC3339) + r.MissedOn
 	}
-	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + cmp.Or(r.FirstJob, r.Job) + "\x00" + about + r.route()))
+	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + r.firstName() + "\x00" + about + r.route()))
 	return hex.EncodeToString(sum[:16])
 }
 
+// firstName returns the name of the job before any rename.
+func (r *Report) firstName() string { return cmp.Or(r.FirstJob, r.Job) }
+
 // subject returns a key for the thing that failed or recovered.
 func (r *Report) subject() string {
-	subject := cmp.Or(r.FirstJob, r.Job)
+	subject := r.firstName()
 	if r.Hook == OnApproval {
 		subject += ": approval of " + rfc3339(r.Firing)
 	} else if r.Hook == OnProblem {

@@ -76,11 +76,15 @@ func (a *agent) replacing(p *process) {
 
 // checkRunOnce checks that a single agent does not start several firings of a run-once job together.
 func (a *agent) checkRunOnce(starts []core.Start) {
+	if a.store != local {
+		return
+	}
 	started := make(map[core.JobID]bool)
 	for _, s := range starts {
 		isFiring := s.Attempt == 1 && (s.Kind == core.Scheduled || s.Kind == core.CatchUp)
-		if a.store == local && isFiring && !a.jobs[s.Job].ever(func(j *core.Job) bool { return j.OnMissed != core.RunOnce }) {
-			a.check(!started[s.Job], "run-once started several firings", s.Run)
+		isAlwaysRunOnce := !a.jobs[s.Job].ever(func(j *core.Job) bool { return j.OnMissed != core.RunOnce })
+		if isFiring && isAlwaysRunOnce {
+			a.check(!started[s.Job], "a single agent started several firings of a run-once job together", s.Run)
 			started[s.Job] = true
 		}
 	}

@@ -195,8 +195,7 @@ func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
 }
 
 // givenUp reports whether a step was missed in a round, was blocked or skipped by an edit, has used its last attempt without
-// success, has a retry that a lost or unstored state may have started or whose grant was given up, or is not retried because it has moved to
-// another chain.
+// success, has a retry that was fenced or whose grant was given up, or is not retried because it has moved to another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
 	if blocked || e.skippedByMove(j, round) || len(e.missed(j, round, anyNode)) > 0 {
@@ -207,11 +206,21 @@ func (e *Evidence) givenUp(j Job, round time.Time) bool {
 			return false
 		}
 		lastAttempt := s.Attempt > j.Retries
-		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
-		unstored := s.Outcome == api.OutcomeLost && s.StartedAt.IsZero() && e.endedWithoutReserve(anyNode, round, s.FinishedAt.Time)
 		endedAndMoved := s.Outcome != "" && e.closedByMove(j, round)
-		return lastAttempt || fenced || unstored || endedAndMoved || e.isReleasedRetry(s)
+		retryIsDropped := e.isFencedRetry(s) || e.isReleasedRetry(s)
+		return lastAttempt || endedAndMoved || retryIsDropped
 	})
+}
+
+// isFencedRetry reports whether a retry is recorded as lost, because a state that was wiped or never stored may have started it.
+func (e *Evidence) isFencedRetry(s api.Run) bool {
+	if s.Outcome != api.OutcomeLost {
+		return false
+	}
+	round, recorded := s.Firing.Time, s.FinishedAt.Time
+	wiped := s.Node == "" && e.hit(anyNode, round.Add(-slack), recorded, Wipe)
+	unstored := s.StartedAt.IsZero() && e.endedWithoutReserve(anyNode, round, recorded)
+	return wiped || unstored
 }
 
 // closedByMove reports whether a reload has moved a step to another chain during a round. The record of its dropped retry
