@@ -75,7 +75,9 @@ func TestUpcomingShowsTheDayOfAFrequentJob(t *testing.T) {
 	week := browser.TestID("week")
 	p.SeeText(week, "not listed by day: always", "Only the first jobs of a chain")
 	p.SeeText(week+" section", "closing", "more than 24 times")
-	seeCount(p, week+" li", 1)
+	seeCount(p, week+" section:not(:first-child) li", 1)
+	// In the evening, today lists the few firings that remain.
+	assert.NotContains(t, p.Text(week+" section:first-child"), "more than 24 times", "the column of today")
 	examineEverywhere(t, p, "upcoming-frequent")
 }
 
