@@ -156,7 +156,7 @@ func TestSIGQUITStopsPID1Gracefully(t *testing.T) {
 	testcluster.Eventually(t, "the shutdown", func() error {
 		return testcluster.Expect("logged", strings.Contains(a.Log(), "stopping: no new firings"), true)
 	})
-	write(t, finish, "", 0o600)
+	testutil.Must(t, os.WriteFile(finish, nil, 0o600)) // The job may remove the file before write could set its mode.
 	a.AwaitExit()
 	if _, err := os.Stat(finish); err == nil {
 		t.Error("the job did not finish")
