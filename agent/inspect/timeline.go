@@ -103,7 +103,7 @@ func (s *snapshot) hostsWithLedgers(t *health.Timeline, nodes []string) []string
 	return hosts
 }
 
-// nodesWithProblems returns the nodes that have a missed firing or an unsuccessful run in a timeline.
+// nodesWithProblems returns the nodes that have a missed firing, a blocked step or an unsuccessful run in a timeline.
 func nodesWithProblems(t *health.Timeline) (nodes []string) {
 	for _, run := range t.Runs {
 		if run.Outcome != history.Success {
@@ -112,6 +112,11 @@ func nodesWithProblems(t *health.Timeline) (nodes []string) {
 	}
 	for i := range t.Misses {
 		nodes = append(nodes, t.Misses[i].Node)
+	}
+	for _, p := range t.Placement.Places { // A blocked step has only the record of a skip, which a timeline lacks.
+		if p.Missed != nil && p.Missed.Code == outcome.CodeUpstream {
+			nodes = append(nodes, p.Name)
+		}
 	}
 	return sortedSet(nodes)
 }
