@@ -121,6 +121,15 @@ const keySeparator = "\t"
 // Key joins the parts of an api.OpenProblem.Key, the most general one first.
 func Key(parts ...string) string { return strings.Join(parts, keySeparator) }
 
+// FirstName returns the name under which the problem's job is tracked, which a rename does not change. It is "" if the
+// problem has no job.
+func (p *Problem) FirstName() string {
+	if parts := strings.Split(p.Key, keySeparator); p.Job != "" && len(parts) > 1 {
+		return parts[1]
+	}
+	return p.Job
+}
+
 // boundedPart replaces a long part of a key with its hash. Another node may have chosen the part, and the key of a
 // problem becomes a key in history.db.
 func boundedPart(part string) string {

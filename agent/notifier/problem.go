@@ -85,7 +85,7 @@ func alike(a, b alarm.Notification) bool {
 func (r Sender) aboutProblem(n alarm.Notification, job *jobspec.Job) *report.Report {
 	p := n.Problem
 	out := &report.Report{
-		Hook: report.OnProblem, Job: p.Job, Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
+		Hook: report.OnProblem, Job: p.Job, FirstJob: p.FirstName(), Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
 		Success: n.Alarm.Resolved, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{

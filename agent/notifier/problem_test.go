@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -81,6 +82,22 @@ func TestListOfProblemsQuotesTheLineThatExplainsEachFailure(t *testing.T) {
 	require.Len(t, got, 1, "messages")
 	assert.Contains(t, got[0], "exit code 1; output: ERROR: division by zero\n", "the line of the problem")
 	assert.Contains(t, got[0], ";ERROR:  division by zero", "the variable")
+}
+
+func TestIDOfAProblemSurvivesARename(t *testing.T) {
+	notification := func(firstName, job string) alarm.Notification {
+		key := health.Key(api.ConditionFailing, firstName, "")
+		n := alarm.Notification{Alarm: report.Alarm{Check: key}, Tracker: untracked{}, Done: func() {}}
+		n.Problem.OpenProblem = api.OpenProblem{Key: key, Job: job}
+		return n
+	}
+	id := func(list ...alarm.Notification) []string {
+		return bodiesOf(t, "{{ report_id }}", func(s Sender, _ *report.Hooks) { s.Problems(list) })
+	}
+	before, after, other := notification("dump", "dump"), notification("dump", "backup"), notification("mirror", "mirror")
+	assert.Equal(t, id(before), id(after), "the ID of the problem")
+	assert.Equal(t, id(before, other), id(after, other), "the ID of a list")
+	assert.NotEqual(t, id(before), id(other), "the ID of a different job's problem")
 }
 
 func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {

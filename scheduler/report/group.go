@@ -85,11 +85,12 @@ func (r *Reporter) flushGroup(key string, every time.Duration) {
 func combine(list []*Report) *Report {
 	out := &Report{Hook: list[0].Hook, Node: list[0].Node, Group: list, FinishedAt: list[len(list)-1].FinishedAt}
 	out.Success = !slices.ContainsFunc(list, func(r *Report) bool { return !r.Success })
-	var names, lines, causes []string
+	var names, firstNames, lines, causes []string
 	for _, r := range list[:min(len(list), maxGroup)] {
 		subject, _ := r.variables().text(nil, defaultSubject) // the built-in template cannot fail
 		head := oneLine(subject) + ": "
 		names = append(names, r.Job)
+		firstNames = append(firstNames, r.firstName())
 		lines = append(lines, strings.TrimSpace(strings.TrimSuffix(head+r.FailReason, ": ")+" "+r.URL))
 		causes = append(causes, strings.TrimSpace(strings.TrimSuffix(head+r.cause(), ": ")+". "+r.details()+" "+r.URL))
 	}
@@ -99,6 +100,7 @@ func combine(list []*Report) *Report {
 		causes = append(causes, rest)
 	}
 	out.Job = strings.Join(names, ", ")
+	out.FirstJob = strings.Join(firstNames, ", ")
 	out.FailReason = strings.Join(lines, "\n")
 	out.Cause = strings.Join(causes, "\n")
 	out.Receipt = sharedReceipt(list)

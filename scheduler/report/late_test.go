@@ -64,6 +64,10 @@ func TestIDSurvivesARename(t *testing.T) {
 	if before.ID() != after.ID() || before.ID() == other.ID() {
 		t.Errorf("IDs %s, %s and %s", before.ID(), after.ID(), other.ID())
 	}
+	listID := func(r *Report) string { return combine([]*Report{r, failed("mirror")}).ID() }
+	if listID(before) != listID(after) {
+		t.Errorf("the IDs of lists are %s and %s", listID(before), listID(after))
+	}
 }
 
 func TestShellIsToldOfLateJob(t *testing.T) {

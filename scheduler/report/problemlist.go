@@ -26,10 +26,11 @@ func listOfProblems(reports []*Report) *Report {
 		return head
 	}
 	host := head.RanOn
-	var jobs []string
+	var jobs, firstNames []string
 	for _, one := range reports {
 		if one.Job != "" && len(jobs) < maxGroup && !slices.Contains(jobs, one.Job) {
 			jobs = append(jobs, one.Job)
+			firstNames = append(firstNames, one.firstName())
 		}
 		if one.RanOn != host {
 			host = ""
@@ -41,7 +42,7 @@ func listOfProblems(reports []*Report) *Report {
 	}
 	return &Report{
 		Hook: OnProblem, Node: head.Node, RanOn: host, Success: head.Success, FinishedAt: head.FinishedAt, URL: head.Problem.ListURL,
-		Job: strings.Join(jobs, ", "), FailReason: strings.Join(lines, "\n"),
+		Job: strings.Join(jobs, ", "), FirstJob: strings.Join(firstNames, ", "), FailReason: strings.Join(lines, "\n"),
 		Problem: &Problem{Title: listTitle(alternateHosts(reports)), Reminder: head.Problem.Reminder, Route: head.Problem.Route}, Group: reports,
 	}
 }

@@ -69,7 +69,7 @@ type Report struct {
 	Problem *Problem // only for OnProblem
 	Alert   *Alert   // nil: PagerDuty gets the report in any case, under the name of the job
 
-	// Group contains the reports that this report combines into a list. Job then contains their job names, and
+	// Group contains the reports that this report combines into a list. Job and FirstJob then contain their job names, and
 	// FailReason contains a line for each report.
 	Group []*Report
 
@@ -107,8 +107,7 @@ type Output struct {
 	Text     string
 }
 
-// ID identifies the report: 32 hex digits, the same each time that it is sent. A rename changes the ID of a list
-// or of a problem, because those have no FirstJob.
+// ID identifies the report: 32 hex digits, the same each time that it is sent, even after its job was renamed.
 func (r *Report) ID() string {
 	about := cmp.Or(r.Grant, r.RunID)
 	switch {
