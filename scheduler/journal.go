@@ -163,6 +163,8 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = j.resultFor(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
+			isFinalFailure := runs[i].Outcome == history.Failure && runs[i].RetryAt.IsZero()
+			j.NoRetry = j.NoRetry || isFinalFailure
 		case j.Code == history.Replaced: // A replaced run has no record; endUnadopted writes an annotation instead.
 			s.left[j.ID] = j
 		default: // The loop will treat the run as lost.

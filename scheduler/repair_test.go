@@ -197,6 +197,23 @@ func TestRetriesThatDisplaceASuccessLeaveItsRoundFinished(t *testing.T) {
 	})
 }
 
+// A crash can leave the record of a run on disk, but not the end of its journal entry.
+func TestRecordOfAFailureDecidesTheRetryAfterACrash(t *testing.T) {
+	for _, isFinal := range []bool{false, true} {
+		bubble(t, func(t *testing.T, h *harness) {
+			record := history.Run{ID: "r", Job: "j", Attempt: 1, Outcome: history.Failure, FinishedAt: h.now()}
+			if !isFinal {
+				record.RetryAt = h.now().Add(time.Minute)
+			}
+			must(t, h.history.AddRun(record))
+			h.history.LocalKV.Set(history.JournalPrefix+"j", []byte(`{"Job": "j", "ID": "r"}`))
+			if _, journal := h.runs.load(); len(journal) != 1 || journal[0].NoRetry != isFinal {
+				t.Errorf("the journal is %+v, want one entry with NoRetry %v", journal, isFinal)
+			}
+		})
+	}
+}
+
 func TestCancelledRunThatIsLostIsNotRetried(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		must(t, h.history.AddRun(history.Run{ID: "r", Job: "j", Attempt: 1, Outcome: history.Lost, FinishedAt: h.now()}))
