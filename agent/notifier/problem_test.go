@@ -12,7 +12,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -86,7 +85,7 @@ func TestListOfProblemsQuotesTheLineThatExplainsEachFailure(t *testing.T) {
 
 func TestIDOfAProblemSurvivesARename(t *testing.T) {
 	notification := func(firstName, job string) alarm.Notification {
-		key := health.Key(api.ConditionFailing, firstName, "")
+		key := "failing\t" + firstName + "\t"
 		n := alarm.Notification{Alarm: report.Alarm{Check: key}, Tracker: untracked{}, Done: func() {}}
 		n.Problem.OpenProblem = api.OpenProblem{Key: key, Job: job}
 		return n
