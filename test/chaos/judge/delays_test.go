@@ -90,3 +90,29 @@ func TestForbidSkipsUntilTheNodeOfALostRunHasHadAMajority(t *testing.T) {
 		assert.Equal(t, mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(120)), "whether a firing may be skipped after a cut at %v", cut)
 	}
 }
+
+func TestManualSuccessReachesTheOwnerLaterThroughAStore(t *testing.T) {
+	for _, c := range []struct {
+		store        string
+		started      float64
+		mayBeSkipped bool
+	}{{"", 56, false}, {"etcd", 56, true}, {"etcd", 54, false}} {
+		w := healthy().erase("careful").careful(1)
+		w.Setup.Store = c.store
+		w.run("careful", "b", 0, 1, c.started, 0)
+		assert.Equal(t, c.mayBeSkipped, w.mayFollowFailure(w.job("careful"), at(60)), "whether the firing may be skipped with %+v", c)
+	}
+}
+
+func TestLossNeedsNoReportOnlyIfASuccessWasWipedAtOnce(t *testing.T) {
+	for _, c := range []struct {
+		exit        int
+		wiped       float64
+		needsReport bool
+	}{{0, 61.1, false}, {1, 61.1, true}, {0, 65, true}} {
+		w := healthy().erase("tick")
+		w.run("tick", "a", 60, 1, 60, c.exit)
+		w.lose("tick").fault(Wipe, c.wiped, 70, "a")
+		assert.Equal(t, c.needsReport, w.runNeedsReport(w.job("tick"), w.Shown["tick"].Runs[0]), "whether a report is needed with %+v", c)
+	}
+}

@@ -64,7 +64,8 @@ func (e *Evidence) mayFollowFailure(j Job, firing time.Time) bool {
 	decided := e.decided(j, firing)
 	isSteady := e.steady(firing, decided)
 	knownSuccesses := filter(records, func(s api.Run) bool {
-		return isSteady && s.Outcome == api.OutcomeSuccess && e.shared(s.Node, s.FinishedAt.Time, firing)
+		hasArrived := e.shared(s.Node, s.FinishedAt.Time, firing) && e.sharedBy(s.FinishedAt.Time).Before(firing)
+		return isSteady && s.Outcome == api.OutcomeSuccess && hasArrived
 	})
 	mayBeLast := func(node string, start, end time.Time) bool {
 		if !start.Before(decided) {

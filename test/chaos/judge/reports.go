@@ -146,6 +146,13 @@ func (e *Evidence) reportsLossWithoutID(m Report, s api.Run) bool {
 	return sameLoss && e.hit(s.Node, s.StartedAt.Time, m.At, Wipe)
 }
 
+// succeededJustBeforeWipe reports whether the state may have the success of a run, although its record and its report were
+// wiped. The other nodes then show the run as lost, but have no failure to report.
+func (e *Evidence) succeededJustBeforeWipe(s api.Run) bool {
+	process := findRun(e.Runs, s.ID)
+	return process != nil && process.succeeded() && e.hit(s.Node, process.End, process.End.Add(slack), Wipe)
+}
+
 func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {
 	if outcomeHooks[s.Outcome] == "" || !within(s.StartedAt.Time, e.From, e.To) {
 		return false
@@ -154,7 +161,7 @@ func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {
 		correctedByState := slices.ContainsFunc(e.Shown[j.Name].Runs, func(r api.Run) bool {
 			return r.ID == s.ID && r.Outcome == api.OutcomeCancelled
 		})
-		return !correctedByState
+		return !correctedByState && !e.succeededJustBeforeWipe(s)
 	}
 
 	ended := s.FinishedAt.Time
