@@ -116,3 +116,26 @@ func TestLossNeedsNoReportOnlyIfASuccessWasWipedAtOnce(t *testing.T) {
 		assert.Equal(t, c.needsReport, w.runNeedsReport(w.job("tick"), w.Shown["tick"].Runs[0]), "whether a report is needed with %+v", c)
 	}
 }
+
+func TestReplaceMaySkipAFiringOnlyIfTheJobHasReturnedToAnUndrainedNode(t *testing.T) {
+	for undrained, mayBeSkipped := range map[float64]bool{50: false, 59: true, 70: false} {
+		w := healthy().erase("replace")
+		w.run("replace", "b", 57, 1, 57, 0)
+		w.Runs[len(w.Runs)-1].End = at(63)
+		w.run("replace", "b", 66, 1, 66, 0)
+		w.drain("a")
+		w.Requests = append(w.Requests, Request{Action: Undrain, Target: "a", Sent: at(undrained), Done: at(undrained)})
+		assert.Equal(t, mayBeSkipped, w.mayBeReplaced(w.job("replace"), at(60)), "whether the firing may be skipped after an undrain at %v", undrained)
+	}
+}
+
+func TestOnlyTheFirstStartsOnAHungDiskCanPassAShortDeadline(t *testing.T) {
+	for _, c := range []struct {
+		from, to  float64
+		deadline  time.Duration
+		mayBeLate bool
+	}{{58, 70, diskWait, true}, {50, 70, diskWait, false}, {58, 63, diskWait, false}, {58, 80, 2 * diskWait, false}} {
+		w := healthy().fault(DiskHang, c.from, c.to, "a")
+		assert.Equal(t, c.mayBeLate, w.awaitsDiskTooLong(Job{Deadline: c.deadline}, at(60), "a"), "whether the firing may be late with %+v", c)
+	}
+}

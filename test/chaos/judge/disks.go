@@ -8,6 +8,17 @@ import (
 // writesResume is the time within which an agent writes normally again after space was freed.
 const writesResume = 10 * time.Second
 
+// diskWait is how long the first starts wait for a disk that hangs. Later starts do not wait.
+const diskWait = 5 * time.Second
+
+// awaitsDiskTooLong reports whether a firing may have passed its deadline while it waited for a disk that had just begun
+// to hang.
+func (e *Evidence) awaitsDiskTooLong(j Job, firing time.Time, node string) bool {
+	return j.Deadline <= diskWait && slices.ContainsFunc(e.faults(node, firing, firing, DiskHang), func(f Fault) bool {
+		return f.From.After(firing.Add(-diskWait)) && f.To.After(firing.Add(j.Deadline))
+	})
+}
+
 // RulesWithoutReserve returns the rules that still apply when an agent can store only its marker. The next agent then
 // does not know which processes are running, how runs have ended, or which messages were sent.
 func RulesWithoutReserve() []string {

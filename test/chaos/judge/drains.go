@@ -15,6 +15,11 @@ func (e *Evidence) inService(nodes []string, from, to time.Time) []string {
 	})
 }
 
+// undrained reports whether the drain of any node was undone in a period, so that jobs may have returned to that node.
+func (e *Evidence) undrained(from, to time.Time) bool {
+	return slices.ContainsFunc(e.Requests, func(q Request) bool { return q.Action == Undrain && within(q.Sent, from, to) })
+}
+
 // drainEnded reports whether a node must have known by some time that its drain was undone.
 func (e *Evidence) drainEnded(drain Request, by time.Time) bool {
 	return slices.ContainsFunc(e.Requests, func(q Request) bool {

@@ -60,7 +60,7 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 	}
 	owner := e.ownerAround(j, firing)
 	return slices.ContainsFunc(e.runsOf(j.Name), func(old Run) bool {
-		isOnOwner := old.Node == owner && len(e.inService([]string{owner}, firing, decided)) > 0
+		isOnOwner := old.Node == owner && len(e.inService([]string{owner}, firing, decided)) > 0 && !e.undrained(old.Start, decided)
 		mayBeRunning := old.Start.Before(decided) && e.mayLiveUntil(old).Add(slack).After(firing)
 		return mayBeRunning && !isOnOwner
 	})

@@ -112,7 +112,7 @@ func notRunOnNode(e *Evidence) Verdict {
 		e.demand(&v, j, func(firing time.Time, node string) bool {
 			halted := e.hit(node, firing.Add(-slack), firing.Add(j.Deadline), halts...)
 			restarting := e.unsettled(node, firing, firing, downs...)
-			return !halted && !restarting
+			return !halted && !restarting && !e.awaitsDiskTooLong(j, firing, node)
 		}, noFault)
 	}
 	return v
