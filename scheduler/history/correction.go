@@ -20,6 +20,22 @@ func (b *recordSet) correct(worse *Run) {
 	}
 }
 
+// replaceCorrection stores a record under the replica of the run's own node, if a copy has arrived earlier as a correction.
+// Otherwise this replica would omit the record when it forwards the changes of that node; mu is held.
+func (b *recordSet) replaceCorrection(from *Batch, e Entry) {
+	if e.Run == nil || e.Run.Outcome == "" || e.Run.Node != from.Node {
+		return
+	}
+	for k := range b.allRuns(e.Run.Job, e.Run.Node) {
+		isCopy := k.value.ID == e.Run.ID && compareRunRecords(&k.value, e.Run) == 0
+		if isCopy && k.replicaID != "" && k.replicaID != from.ReplicaID {
+			b.dropOthers(e.Run)
+			b.keepRun(&record[Run]{replicaID: from.ReplicaID, number: e.Number, value: *e.Run}, LastOutput(e.Output))
+			return
+		}
+	}
+}
+
 // isCorrection reports whether a run, which may be nil, replaces a record that this replica has written; mu is held.
 func (b *recordSet) isCorrection(run *Run) bool {
 	return run != nil && slices.ContainsFunc(b.own.runs.of(run.Job), func(own *record[Run]) bool { return run.replaces(&own.value) })

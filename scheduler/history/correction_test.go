@@ -73,3 +73,27 @@ func TestKnownEndReplacesTheLossOnTheNodeOfTheRun(t *testing.T) {
 		})
 	}
 }
+
+// The relay gets a correction before the original. A new node then requests the changes of the original's replica from it.
+func TestRelayPassesOnAnOriginalThatFirstCameAsACorrection(t *testing.T) {
+	origin, guesser, corrector, relay, fresh := NewMemory(), NewMemory(), NewMemory(), NewMemory(), NewMemory()
+	send := func(to, from, of *DB, node string) (news []Entry) {
+		batch := from.Replica.Batch(of.replicaID, 0, math.MaxInt)
+		batch.Node = node
+		news, _ = to.Replica.Merge(batch)
+		return news
+	}
+	run := Run{ID: "run", Job: "j", Firing: epoch, Attempt: 1, Node: "a", StartedAt: time.Now(), FinishedAt: time.Now(), Outcome: Success}
+	require.NoError(t, origin.AddRun(run))
+	run.Inferred = true
+	require.NoError(t, guesser.AddRun(run))
+	send(corrector, origin, origin, "a")
+	send(corrector, guesser, guesser, "b")
+
+	assert.Len(t, send(relay, corrector, corrector, "c"), 1, "news from the correction")
+	assert.Empty(t, send(relay, origin, origin, "a"), "news from the original")
+	send(fresh, relay, origin, "a")
+
+	assert.Len(t, relay.ClusterRuns("j", 10), 1, "runs on the relay")
+	assert.Len(t, fresh.ClusterRuns("j", 10), 1, "runs on the new node")
+}

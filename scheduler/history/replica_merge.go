@@ -38,6 +38,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 				news = append(news, e)
 			} else if lacking {
 				r.records.correct(e.Run)
+				r.records.replaceCorrection(&b, e)
 			}
 			if b.Paged && e.Number > known.Upto {
 				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
