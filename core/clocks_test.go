@@ -80,6 +80,20 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 	})
 }
 
+// A node starts with a clock that is far behind, and schedules a PreferLeader job by itself until the clock is corrected.
+func TestCorrectedClockMissesNoFiringThatTheClusterHasDecided(t *testing.T) {
+	var s State
+	c := hourly("j", 2)
+	c.Key = Alone.Key("j")
+	drain(c, &s, owner(hour))
+	in := owner(10*hour + hour/2)
+	in.Agent.ClockJump = Span{hour + 1, in.Now}
+	in.Facts = recorded("j", 8*hour, Succeeded) // The history has dropped the older runs.
+	if _, others := drain(c, &s, in); !slices.Equal(others, []string{outcome(9, 10, 2, ClockJump)}) {
+		t.Errorf("outcomes %q, want only the firings at 09:00 and 10:00", others)
+	}
+}
+
 // A node loses its data while the clocks are corrected, or later.
 func TestFenceDoesNotStopAJobAfterTheClocksWereAhead(t *testing.T) {
 	for _, lost := range []Time{2, 3} {

@@ -103,7 +103,25 @@ func dropJumpedOver(b trimmer) {
 	if !b.chain.SingleNode { // The jump may have corrected this node's clock, while other nodes had the right time.
 		first = max(first, b.decidedBefore+1)
 	}
-	b.drop(Span{first, min(jump.Last, b.pastDeadline())}, missed(ClockJump))
+	last := min(jump.Last, b.pastDeadline())
+	if b.chain.lane() == Alone { // The shared state has decided the firings up to its newest run, and their outcomes remain valid.
+		for _, firings := range b.state.Backlog.Firings.cut(b.schedule, first, min(last, b.newestSharedFiring())) {
+			b.state.recordNeverStarted(b.schedule, firings, Skipped)
+		}
+	}
+	b.drop(Span{first, last}, missed(ClockJump))
+}
+
+// newestSharedFiring returns the newest firing that the shared state has scheduled, as far as the history shows, or 0.
+func (b trimmer) newestSharedFiring() (newest Time) {
+	for _, job := range b.storedFirstJobs() {
+		for r := range b.in.Facts[job].all {
+			if r.RequestedAt == 0 && r.AloneSince == 0 {
+				newest = max(newest, r.Firing)
+			}
+		}
+	}
+	return newest
 }
 
 // dropDueWhileDown implements "onMissed: skip" for the time before this agent started. A firing
