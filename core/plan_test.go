@@ -219,6 +219,17 @@ func TestNewStateKeepsTheFiringBeforeAManualRound(t *testing.T) {
 	}
 }
 
+// The former chain of dump has stopped at 01:30, when its owner loaded the change. This node loaded it at 02:30.
+func TestNewStateRecordsTheFiringsSinceAJobLeftItsChain(t *testing.T) {
+	c, in := hourly("dump", 2), owner(2*hour+hour/2)
+	c.Loaded = in.Now
+	in.Facts = recorded("dump", hour, Succeeded)
+	ran, others := drain(c, new(State), in)
+	if want := []string{outcome(2, 2, 1, Changed)}; len(ran) != 0 || !slices.Equal(others, want) {
+		t.Errorf("ran %v with the outcomes %q, want only %q", ran, others, want)
+	}
+}
+
 // The step load may still be running in the chain that dump came from.
 func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
 	c, s, in := hourly("assets", 2), State{}, owner(hour)

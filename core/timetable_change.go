@@ -15,6 +15,7 @@ func (p *planner) changeTimetable() {
 	switch {
 	case old.IsNew():
 		since = p.beginState(since)
+		p.recordTimeBetweenStates(since)
 	case old.Follows(Never) && c.lane() == Shared && !c.SingleNode:
 		p.recordTimeWithoutJob(since)
 	case moves != nil:
@@ -81,6 +82,24 @@ func (p *planner) beginState(since Time) Time {
 		p.recordFirings(firings, firings.count(c.Timetable), mayHaveRun)
 	}
 	return expired
+}
+
+// recordTimeBetweenStates records a job's firings between its newest one in the history and the beginning of a new state.
+// If the job has moved, its former chain has recorded the firings only up to the time at which that chain's owner loaded the
+// change, and this node may have loaded it later. The firings count as skipped, because the former schedule is not known.
+func (p *planner) recordTimeBetweenStates(upTo Time) {
+	if p.chain.lane() != Shared || p.chain.SingleNode {
+		return
+	}
+	for _, job := range p.storedFirstJobs() {
+		var newest Time
+		for _, decided := range p.knownDecisions(job) {
+			newest = max(newest, decided.Last)
+		}
+		if newest != 0 {
+			p.recordUnplannedOf(job, max(newest, p.state.Fence.UpTo, upTo-Retention), upTo, skipped(Changed))
+		}
+	}
 }
 
 // keepBacklog preserves the backlog across a schedule change by giving each firing its own span. A span with a
@@ -163,35 +182,40 @@ func (p *planner) recordFiringsBeforeRestart(upTo Time) {
 // different state is known to have handled. These firings do not start, because the job may have run them
 // under a different name.
 func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
+	for _, job := range p.storedFirstJobs() {
+		p.recordUnplannedOf(job, after, upTo, v)
+	}
+}
+
+// recordUnplannedOf is like recordUnplanned for one first job.
+func (p *planner) recordUnplannedOf(job JobID, after, upTo Time, v verdict) {
 	t := p.chain.Timetable
 	all := firingsBetween(t, after, upTo)
 	if all.isEmpty() {
 		return
 	}
-	for _, job := range p.storedFirstJobs() {
-		due := Spans{all}
-		for _, period := range p.periodsDecidedInOtherLanes(job) {
-			due.cut(t, period.First, period.Last)
-		}
-		for r := range p.in.Facts[job].all {
-			from := r.Firing
-			if r.RequestedAt == 0 && r.AloneSince == 0 {
-				from = 0 // The state that scheduled this run has also decided the earlier firings.
-			}
-			due.cut(t, from, r.Firing)
-		}
-		for _, pause := range p.pauses(job) {
-			p.recordEachOf(job, due.cut(t, pause.First, pause.Last), skipped(Paused))
-		}
-		// A firing that is assigned to a different chain has usually been recorded there, but that write may
-		// have failed. Record it as skipped, which does not cause an alert.
-		for _, a := range p.state.Assignments {
-			if job == p.chain.name() && a.Chain != p.chain.Key {
-				p.recordEachOf(job, due.cut(t, a.First, a.Last), skipped(Changed))
-			}
-		}
-		p.recordEachOf(job, due, v)
+	due := Spans{all}
+	for _, period := range p.periodsDecidedInOtherLanes(job) {
+		due.cut(t, period.First, period.Last)
 	}
+	for r := range p.in.Facts[job].all {
+		from := r.Firing
+		if r.RequestedAt == 0 && r.AloneSince == 0 {
+			from = 0 // The state that scheduled this run has also decided the earlier firings.
+		}
+		due.cut(t, from, r.Firing)
+	}
+	for _, pause := range p.pauses(job) {
+		p.recordEachOf(job, due.cut(t, pause.First, pause.Last), skipped(Paused))
+	}
+	// A firing that is assigned to a different chain has usually been recorded there, but that write may
+	// have failed. Record it as skipped, which does not cause an alert.
+	for _, a := range p.state.Assignments {
+		if job == p.chain.name() && a.Chain != p.chain.Key {
+			p.recordEachOf(job, due.cut(t, a.First, a.Last), skipped(Changed))
+		}
+	}
+	p.recordEachOf(job, due, v)
 }
 
 // recordEachOf gives a job one record for each span of firings of the new timetable.

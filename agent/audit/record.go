@@ -111,7 +111,7 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	})
 	b := &firingIndex{late: make(map[int64]int64), scheduled: make(instants, 0, 2*len(records))}
 	runs := records[:0]
-	var ranges []entry
+	var ranges, absences []entry
 	for _, r := range records {
 		b.polls = b.polls || r.Poll
 		if r.scheduled() {
@@ -123,14 +123,13 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 		if !r.AloneSince.IsZero() {
 			b.alone = append(b.alone, between(r.AloneSince, r.Last))
 		}
-		e := entry{span: between(r.First, r.Last), kind: r.Kind, cause: r.Cause}
-		if last := len(ranges) - 1; last >= 0 {
-			e.first = max(e.first, ranges[last].last+1)
-		}
-		if r.ID != "" {
+		switch {
+		case r.ID != "":
 			runs = append(runs, r)
-		} else if !e.empty() {
-			ranges = append(ranges, e)
+		case r.Kind == Skipped && r.Cause == scheduler.CodeRemoved: // The job's other chain may have a more exact record.
+			absences = appendRange(absences, &r)
+		default:
+			ranges = appendRange(ranges, &r)
 		}
 	}
 	points := make([]entry, 0, len(runs))
@@ -141,8 +140,20 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 		}
 		points, runs = append(points, b.firing(runs[:n], perNode)), runs[n:]
 	}
-	b.scheduled, b.entries = sorted(b.scheduled), overlay(ranges, points)
+	b.scheduled, b.entries = sorted(b.scheduled), overlay(overlay(absences, ranges), points)
 	return b
+}
+
+// appendRange adds the firings of a record that lie after the last of some ranges.
+func appendRange(ranges []entry, r *Record) []entry {
+	e := entry{span: between(r.First, r.Last), kind: r.Kind, cause: r.Cause}
+	if last := len(ranges) - 1; last >= 0 {
+		e.first = max(e.first, ranges[last].last+1)
+	}
+	if e.empty() {
+		return ranges
+	}
+	return append(ranges, e)
 }
 
 // firing returns the entry for the sorted runs of one firing, and notes its doubles.
@@ -193,11 +204,11 @@ func (r *Record) isGrantedStart() bool {
 	return hadProcess && r.AloneSince.IsZero()
 }
 
-// overlay returns the points, and what they leave of the ranges. All are in order.
-func overlay(ranges, points []entry) []entry {
-	out := make([]entry, 0, len(ranges)+len(points))
-	for _, p := range points {
-		for len(ranges) > 0 && ranges[0].first <= p.first {
+// overlay returns the top entries, and what they leave of the ranges. All are in order.
+func overlay(ranges, top []entry) []entry {
+	out := make([]entry, 0, len(ranges)+len(top))
+	for _, p := range top {
+		for len(ranges) > 0 && ranges[0].first <= p.last {
 			before := ranges[0]
 			if before.span, ranges[0].span = before.around(p.span); !before.empty() {
 				out = append(out, before)
