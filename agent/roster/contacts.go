@@ -33,7 +33,7 @@ type result struct {
 	reachesMajority bool   // see message
 	version         string // the program version in the member's latest request or answer
 
-	synced bool // an exchange has succeeded since the last change on this node
+	synced bool // an exchange has succeeded since the last change on this node, and the member was not behind
 	next   time.Time
 	pause  time.Duration // after a failure
 	busy   bool
@@ -44,6 +44,9 @@ type result struct {
 	duplicate   string // message.Duplicate of the newest request that had one
 	duplicateAt time.Time
 }
+
+// isBehind reports whether the member has answered with an older roster than the given one.
+func (r *result) isBehind(own *Roster) bool { return r.roster != nil && r.roster.compare(own) < 0 }
 
 // contacts keeps the results by key. The zero value is empty.
 type contacts struct {
@@ -191,7 +194,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
 		if changes == n.contacts.changes {
-			r.synced = err == nil
+			r.synced = err == nil && !r.isBehind(s.Roster) // A voter takes no roster from a worker, and may catch up later.
 			r.next = time.Now().Add(cmp.Or(r.pause, exchangeEvery))
 		}
 	})

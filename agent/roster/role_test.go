@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -68,6 +72,26 @@ func voterWithWorkers(t *testing.T) (a, v, w *founder) {
 		testutil.Must(t, err)
 	}
 	return a, v, w
+}
+
+func TestWorkerSeesThatAVoterHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	a, _, w := voterWithWorkers(t)
+	w.connected.Store([]string{"a"})
+	newer := a.Identity().Roster.clone()
+	newer.Version++
+	testutil.Must(t, w.adopt(newer, false))
+	voter := *newer.byName("a")
+	isBehind := func() bool {
+		return slices.ContainsFunc(w.Status().Members, func(m MemberStatus) bool { return strings.HasPrefix(m.Note, "is behind") })
+	}
+	require.True(t, w.exchange(t.Context(), voter), "the voter should answer")
+	require.True(t, isBehind(), "the voter should be behind at first")
+
+	testutil.Must(t, a.adopt(newer, false))
+	w.contacts.update(voter.Key, func(r *result) { r.next = time.Time{} }) // This skips the wait for the next exchange.
+	w.round(t.Context())
+	assert.Eventually(t, func() bool { return !isBehind() }, exchangeEvery, 10*time.Millisecond, "the worker should ask the voter again")
 }
 
 // cutOff makes the node's connections to another one fail.

@@ -118,7 +118,7 @@ func (s *state) note(m Member, r result, jobSet string) string {
 		return "is giving up its vote, because a cluster with two voters is no more fault-tolerant than a cluster with one"
 	case !m.hasAddress():
 		return "has no known address, because another member now uses its old address: start the node with a new address, or remove it"
-	case r.roster != nil && r.roster.compare(s.Roster) < 0:
+	case r.isBehind(s.Roster):
 		return "is behind: it has an older member list"
 	case m.Vote, m.Worker, r.err != nil:
 		return ""
