@@ -6,15 +6,22 @@ package core
 
 // mustCatchUp reports whether a firing must join the job's catch-up queue instead of starting normally.
 func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) bool {
-	pastDeadline := firing < p.in.Now-j.Deadline
-	dueWhileDown := p.chain.SingleNode && firing <= p.downUntil()
-	if pastDeadline || dueWhileDown || j.needsSlots() {
+	if firing < p.missedBefore(j) || j.needsSlots() {
 		return true
 	}
 	// If several firings must all run, they have to queue, or Forbid and Replace would skip or cancel some of
 	// them.
 	severalAreToRun := olderWaits || newerWaits && j.OnMissed == RunAll
 	return severalAreToRun && j.Concurrency != Allow
+}
+
+// missedBefore returns the time before which the firings of a job that catches up count as missed. They are past their
+// deadline, or were due while a single agent was down.
+func (p *planner) missedBefore(j *Job) Time {
+	if p.chain.SingleNode {
+		return max(p.in.Now-j.Deadline, p.downUntil()+1)
+	}
+	return p.in.Now - j.Deadline
 }
 
 // markAsCatchUp puts a firing in the job's catch-up queue. If it was due while the agent was down,

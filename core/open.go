@@ -21,7 +21,6 @@ func (p *planner) openNextRound() bool {
 func (p *planner) nextFiringToOpen() (Time, WorkKind) {
 	backlog, policy := &p.state.Backlog, p.chain.backlogPolicy()
 	oldest := backlog.oldest()
-	onTime := backlog.Firings.oldestFrom(p.chain.Timetable, p.in.Now-policy.Deadline)
 	roundWaits, roundCatchesUp := p.roundsBeforeBacklog()
 	queueIsFree := !roundWaits && !roundCatchesUp
 
@@ -32,7 +31,7 @@ func (p *planner) nextFiringToOpen() (Time, WorkKind) {
 			return oldest, Scheduled
 		}
 		if len(p.state.Rounds)*len(p.chain.Jobs) < MaxWork/2 {
-			return onTime, Scheduled
+			return backlog.Firings.oldestFrom(p.chain.Timetable, p.in.Now-policy.Deadline), Scheduled
 		}
 		return 0, 0
 	}
@@ -45,6 +44,7 @@ func (p *planner) nextFiringToOpen() (Time, WorkKind) {
 		return oldest, Scheduled
 	}
 
+	onTime := backlog.Firings.oldestFrom(p.chain.Timetable, p.missedBefore(policy))
 	olderWaits := roundCatchesUp || onTime != oldest
 	newerWaits := oldest != backlog.newest()
 	if onTime != 0 && !p.mustCatchUp(policy, onTime, olderWaits, newerWaits) {
