@@ -1,6 +1,9 @@
 package history
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // This file has the one rule by which records merge. The recent history, the archive, a restore and the audit use it.
 //
@@ -120,6 +123,13 @@ func (x *Missed) same(y *Missed) bool {
 // record that reaches back furthest is best, so that no firing loses its record. Ties go to the earlier write.
 func compareMissed(a, b *Missed) int {
 	return cmp.Or(a.Firing.Compare(b.Firing), a.Oldest().Compare(b.Oldest()), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
+}
+
+// BestMisses sorts the records of a job's missed firings, oldest first, and keeps only the best record of each event. It
+// changes its argument.
+func BestMisses(misses []*Missed) []*Missed {
+	slices.SortFunc(misses, compareMissed)
+	return slices.CompactFunc(misses, (*Missed).same)
 }
 
 // isDisprovedBy reports whether a run of the same job shows that the firing was not missed. A record of several firings

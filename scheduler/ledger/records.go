@@ -78,7 +78,7 @@ type index struct {
 
 	runs       map[int64][]*history.Run // oldest attempt first
 	misses     map[int64]*history.Missed
-	missRanges []*history.Missed // the records about several firings
+	missRanges []*history.Missed // the records about several firings, newest first
 	skips      map[int64][]outcome.Skip
 	skipRanges []outcome.Skip
 	byStart    []*history.Run // all runs that may have started; nil unless a run is lost
@@ -128,11 +128,13 @@ func (j *Job) indexRuns() {
 	}
 }
 
+// indexMisses indexes the records that the archive would keep. A node that has lost the record of a miss writes it again, so
+// its recent history can have a later copy, which a dismissal of the first one would not cover.
 func (j *Job) indexMisses() {
 	j.misses = make(map[int64]*history.Missed)
-	for _, m := range j.Misses {
+	scheduled := slices.DeleteFunc(slices.Clone(j.Misses), func(m *history.Missed) bool { return m.Manual || m.Firing.IsZero() })
+	for _, m := range slices.Backward(history.BestMisses(scheduled)) {
 		switch known := j.misses[key(m.Firing)]; {
-		case m.Manual, m.Firing.IsZero():
 		case !m.Oldest().Equal(m.Firing):
 			j.missRanges = append(j.missRanges, m)
 		case known == nil || m.At.After(known.At):
