@@ -18,7 +18,7 @@ type Names struct {
 // NamedJob holds the name of a job and its renamedFrom setting, as they appear in the configuration.
 type NamedJob struct {
 	Name, RenamedFrom string
-	// HasRecords is set if the history has records under Name. It is needed only if RenamedFrom is set.
+	// HasRecords is set if the history has records under Name from before the rename. It is needed only if RenamedFrom is set.
 	HasRecords bool
 }
 

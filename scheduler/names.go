@@ -1,12 +1,14 @@
 package scheduler
 
 import (
+	"math"
 	"slices"
 	"sync"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -33,7 +35,7 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 		return false
 	}
 	jobs := lists.Map(plan.Jobs, func(j *jobspec.Job) core.NamedJob {
-		return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom, HasRecords: j.RenamedFrom != "" && p.hasRecords(j, plan.Elect)}
+		return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom, HasRecords: j.RenamedFrom != "" && p.hasEarlierRecords(j, plan.Elect)}
 	})
 	scheduled := sync.OnceValue(p.scheduledJobs)
 	isID := func(name string) bool {
@@ -48,13 +50,15 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 	return !slices.Equal(names.All(), known.All())
 }
 
-// hasRecords reports whether a job has runs or missed firings under its name. Unless one node runs the job for the cluster, only
-// the records of this node count, because other nodes may have loaded a rename earlier.
-func (p *jobTable) hasRecords(job *jobspec.Job, elect bool) bool {
+// hasEarlierRecords reports whether a renamed job's new name has runs or missed firings, apart from those of nodes that had
+// loaded the rename already. Unless one node runs the job for the cluster, only the records of this node count.
+func (p *jobTable) hasEarlierRecords(job *jobspec.Job, elect bool) bool {
+	runs, misses := p.history.RecentRunRefs, p.history.Missed
 	if elect && job.ClusterPolicy != election.EveryNode {
-		return len(p.history.ClusterRunRefs(job.Name, 1))+len(p.history.ClusterMissed(job.Name, 1)) > 0
+		runs, misses = p.history.ClusterRunRefs, p.history.ClusterMissed
 	}
-	return len(p.history.RecentRunRefs(job.Name, 1))+len(p.history.Missed(job.Name, 1)) > 0
+	return slices.ContainsFunc(runs(job.Name, math.MaxInt), func(r *history.Run) bool { return r.RenamedFrom != job.RenamedFrom }) ||
+		slices.ContainsFunc(misses(job.Name, math.MaxInt), func(m history.Missed) bool { return m.RenamedFrom != job.RenamedFrom })
 }
 
 // scheduledJobs returns the jobs that the stored states schedule.

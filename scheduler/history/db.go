@@ -140,7 +140,7 @@ func (h *DB) AwaitWAL() {
 func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
-		run.FollowsSuccess = h.records.hasSuccess(&run)
+		run.FollowsSuccess, run.RenamedFrom = h.records.hasSuccess(&run), h.Names().Naming(run.Job).From
 		k := &record[Run]{number: h.nextNumber(), value: run}
 		k.arrival = h.nextArrival()
 		h.records.own.started.add(k)
@@ -193,7 +193,7 @@ func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	if run.Certainty() != ResultSeen && h.records.outdated(&record[Run]{value: run}) {
 		return nil
 	}
-	run.FollowsSuccess = false
+	run.FollowsSuccess, run.RenamedFrom = false, h.Names().Naming(run.Job).From
 	h.records.dropOthers(&run)
 	h.records.dropMissed(&run)
 	k := &record[Run]{number: h.nextNumber(), value: run}
@@ -253,7 +253,7 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 		if isKnown || h.records.disproved(&missed) {
 			return
 		}
-		added = true
+		added, missed.RenamedFrom = true, h.Names().Naming(missed.Job).From
 		k := &record[Missed]{number: h.nextNumber(), value: missed}
 		if missed.Unreported {
 			h.setUnreported(missed.ReportKey(), &k.value)

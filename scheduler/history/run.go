@@ -82,6 +82,9 @@ type Run struct {
 	// EntryID is set for an entry of a crontab among the configuration files. See entry.go.
 	EntryID string `json:"entry,omitempty"`
 
+	// RenamedFrom is the name that the job had before Job, as far as the record's node knew. The DB sets it, so that a node
+	// that loads the rename later can tell the record from those of a deleted job with the same name.
+	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Outlived is set if the job was renamed or removed during the run.
 	Outlived Outlived `json:"outlived,omitempty"`
 	// Owed is set if the firing could not run when it was due.
@@ -222,9 +225,10 @@ type Missed struct {
 	// Once is set if the firing was to run on one node of the cluster, so that a run on any node disproves the record.
 	// Otherwise the record concerns only Node.
 	Once bool `json:"once,omitempty"`
-	// HostJob and EntryID are as in Run.
-	HostJob bool   `json:"host_job,omitempty"`
-	EntryID string `json:"entry,omitempty"`
+	// HostJob, EntryID and RenamedFrom are as in Run.
+	HostJob     bool   `json:"host_job,omitempty"`
+	EntryID     string `json:"entry,omitempty"`
+	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Manual is set if a manual start was refused. Firing is then the time of the request.
 	Manual bool `json:"manual,omitempty"`
 	// Doubt is set if the firing may have run nevertheless, other than in a state that was lost.

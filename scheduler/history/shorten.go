@@ -109,7 +109,7 @@ func runeSize(r rune) int {
 func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
-		n += 320 + textSize(r.Job, r.FailReason, r.By, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
+		n += 320 + textSize(r.Job, r.RenamedFrom, r.FailReason, r.By, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		if r.Values != nil {
 			n += 130 + r.Values.Size()
 		}
@@ -121,7 +121,7 @@ func (e *Entry) size() int {
 		}
 	}
 	if x := e.Missed; x != nil {
-		n += 160 + len(x.Job) + 2*len(x.Reason)
+		n += 160 + len(x.Job) + len(x.RenamedFrom) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
 		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent) + a.Subject.size()

@@ -312,6 +312,30 @@ func TestNoFiringStartsUnderTwoNames(t *testing.T) {
 	}
 }
 
+// The other nodes must not take the new name for that of a deleted job, although they already have a record with that name.
+func TestRunUnderANewNameBeforeOtherNodesLoadIt(t *testing.T) {
+	playRenames(t, "voter lease", func(f *fleet, term *terminal) {
+		job := f.jobOn(sharedTag, "backup", "1", nil)
+		f.giveJobs(firstNames.file(job), f.hosts...)
+		f.sleepUntil(2, 0)
+		heal := f.victim.disconnect()
+		sleep(time.Minute)
+		f.giveJobs(renamed.file(job), f.victim)
+		term.expect(f.victim, "run backup-v2", 0)
+		f.victim.shutDown()
+		f.giveJobs(firstNames.file(job), f.victim) // This keeps it from storing the rename.
+		heal()
+		f.victim.start()
+		sleep(time.Minute)
+
+		f.giveJobs(renamed.file(job), f.hosts...)
+		sleep(time.Minute)
+		for _, voter := range f.voters() {
+			f.expectHistory(voter, "backup-v2", renamed.what)
+		}
+	})
+}
+
 func TestFiringDuringTheDeploymentOfARenameIsCaughtUp(t *testing.T) {
 	playRenames(t, allPlaces, func(f *fleet, _ *terminal) {
 		job := f.jobOn(ownTag, "backup", "1,3,5,7,9,11", object{"onMissed": "run-once"})
