@@ -50,7 +50,7 @@ const (
 	RepairReady       = "ready"
 	RepairNeedsLost   = "needs-lost"   // the work may have been done
 	RepairNeedsPaused = "needs-paused" // a pause has skipped the firings
-	RepairNeedsHost   = "needs-host"   // the connected node cannot start the job
+	RepairNeedsHost   = "needs-host"   // the connected node cannot start the job, or lacks records that others may have
 	RepairNeedsUser   = "needs-user"   // a person must supply a value, decide an approval, or say where the round continues
 	RepairNeedsAccess = "needs-access" // the token does not cover the whole chain
 	RepairNoRecords   = "no-records"   // the agent cannot tell what has happened to the firings

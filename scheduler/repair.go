@@ -19,7 +19,9 @@ var (
 )
 
 const (
-	// repairPlanLife is how long a RepairCondition is valid. It is well below core.RepeatsKept.
+	// RepeatsKept is how long the state of a chain remembers a Repeat.
+	RepeatsKept = time.Duration(core.RepeatsKept) * time.Millisecond
+	// repairPlanLife is how long a RepairCondition is valid. It is well below RepeatsKept.
 	repairPlanLife = 10 * time.Minute
 	// RecordsSettle is how long a node that has caught up with the cluster may still lack the record of a start.
 	RecordsSettle = ledger.RecordsSettle

@@ -83,6 +83,9 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 		read = r.cfg.Archive.NewCache(ctx).Read
 	}
 	for _, c := range r.chains { // This precedes the records, which then include those that it has found.
+		if !r.isOwn(c.chainSource) {
+			c.RepeatsInGap = slices.DeleteFunc(slices.Clone(c.Repeats), func(repeat scheduler.Repeat) bool { return !r.mayLackOlderRequests(repeat) })
+		}
 		c.Repeats = slices.DeleteFunc(c.Repeats, func(repeat scheduler.Repeat) bool { return !r.hasRecordsOf(repeat, c, sources) })
 	}
 	errs := make([]error, len(r.chains))
@@ -120,9 +123,10 @@ func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, so
 }
 
 // mayLackOlderRequests reports whether a repeat combines several firings, and this node has a gap in which some of them may
-// have been requested.
+// have been requested. It ignores the requests that the state would have forgotten if it had not combined them.
 func (r *repairInquiry) mayLackOlderRequests(repeat scheduler.Repeat) bool {
-	overlaps := func(gap history.Gap) bool { return gap.To.After(repeat.First) && gap.From.Before(repeat.At) }
+	since := timing.Later(repeat.First, r.now.Add(-scheduler.RepeatsKept))
+	overlaps := func(gap history.Gap) bool { return gap.To.After(since) && gap.From.Before(repeat.At) }
 	return repeat.First.Before(repeat.Last) && slices.ContainsFunc(r.coverage.Gaps, overlaps)
 }
 

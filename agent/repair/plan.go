@@ -37,6 +37,8 @@ type Chain struct {
 	// KnownUpTo is as in scheduler.RepairCondition. Repeats lists the requests after that time whose records this node has.
 	KnownUpTo time.Time
 	Repeats   []scheduler.Repeat
+	// RepeatsInGap lists the requests whose records may lie in a gap. The state would refuse to repair their firings.
+	RepeatsInGap []scheduler.Repeat
 
 	// Paused has the names of the jobs that are paused now. Obstacles maps the name of a job to the reason why the node that
 	// makes the plan cannot start it.

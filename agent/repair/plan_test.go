@@ -138,6 +138,8 @@ func (s *script) applyToJob(j *ledger.Job, event string, args []string) {
 	case "skipped", "blocked":
 		code := cmp.Or(options["code"], scheduler.CodeUpstream)
 		j.Skips = append(j.Skips, scheduler.Skip{First: first, Firing: span.Last, Count: count, Code: code, Blocked: event == "blocked", RepeatedAt: s.time(options["repeat"])})
+	case "requested-in-gap":
+		s.chain.RepeatsInGap = append(s.chain.RepeatsInGap, scheduler.Repeat{Span: span, At: s.time(options["at"])})
 	case "unaccounted":
 		j.Unaccounted = append(j.Unaccounted, span)
 	case "unjudged":

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
@@ -31,6 +32,7 @@ var rules = []struct {
 	{api.RepairNeedsPaused, wasPaused},
 	{api.RepairUnscheduled, anyStop(hasRemedy(ledger.Reschedule), "the present schedule lacks the firing (see yacron2 run -at -again)")},
 	{api.RepairNeedsUser, needsUser},
+	{api.RepairNeedsHost, mayBeRepairedInGap},
 	{api.RepairNeedsLost, mayHaveRun},
 	{api.RepairNeedsHost, hasObstacle},
 	{api.RepairNeedsHost, needsUpgrade},
@@ -159,6 +161,16 @@ func needsUser(p *planner, v *verdict) string {
 		}
 	}
 	return ""
+}
+
+// mayBeRepairedInGap leaves a firing alone if the state would refuse its repair, because this node cannot know the last request.
+func mayBeRepairedInGap(p *planner, v *verdict) string {
+	isUnknown := func(repeat scheduler.Repeat) bool {
+		isRecorded := v.Has(func(e *ledger.Entry) bool { return !e.LastRequest().Before(repeat.At) })
+		return !v.First.After(repeat.Last) && !v.Last.Before(repeat.First) && !isRecorded
+	}
+	return textIf(slices.ContainsFunc(p.RepeatsInGap, isUnknown),
+		"it may have been repaired during a gap in this node's records (use another node, or wait up to an hour)")
 }
 
 // mayHaveRun refuses to repeat work that may have been done, unless the user has given -lost.
