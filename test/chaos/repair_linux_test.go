@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -122,6 +123,24 @@ func (r *run) collectStandings(pass int) {
 		standings[firing.Unix()] = said
 	}
 	r.withEvidence(func(e *judge.Evidence) { e.Standings = standings })
+}
+
+// collectGaps asks the voters which firings of the repaired job they leave alone because of a gap in their records.
+func (r *run) collectGaps() {
+	query := api.RepairQuery{Jobs: []string{judge.RepairedJob}, Lost: true}
+	r.withEvidence(func(e *judge.Evidence) { query.From = e.From.Truncate(time.Second).Format(time.RFC3339) })
+	inGaps := make(map[string][]judge.FiringRange)
+	for _, n := range r.operable(r.setup.Nodes) {
+		ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
+		plan, _ := n.Client.RepairPlan(ctx, query) // After an error, the node excuses no firing.
+		cancel()
+		for _, w := range plan.Work {
+			if strings.Contains(w.Reason, "a gap in this node's records") {
+				inGaps[n.NodeName] = append(inGaps[n.NodeName], judge.FiringRange{First: w.First.Time, Last: w.Last.Time})
+			}
+		}
+	}
+	r.withEvidence(func(e *judge.Evidence) { e.InGaps = inGaps })
 }
 
 func (r *run) toggleOutage() {

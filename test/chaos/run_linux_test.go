@@ -270,6 +270,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		}
 		if r.setup.hasRepairs() {
 			r.collectStandings(pass)
+			r.collectGaps()
 		}
 		e := r.snapshot()
 		findings := judge.Judge(e)

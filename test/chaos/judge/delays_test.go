@@ -139,3 +139,11 @@ func TestOnlyTheFirstStartsOnAHungDiskCanPassAShortDeadline(t *testing.T) {
 		assert.Equal(t, c.mayBeLate, w.awaitsDiskTooLong(Job{Deadline: c.deadline}, at(60), "a"), "whether the firing may be late with %+v", c)
 	}
 }
+
+func TestResultBehindACutMayBeShownAsLostUntilItsNodeReturns(t *testing.T) {
+	for crashed, passes := range map[float64]bool{65: true, 69: false} {
+		w := healthy().lose("tick").fault(Cut, 61.5, 66, "a").fault(PowerOff, crashed, 80, "a")
+		w.Final = map[string]map[string]Records{"a": healthy().Shown, "b": healthy().Shown, "c": healthy().Shown}
+		assert.Equal(t, passes, falseRecord(&w.Evidence).Findings == nil, "whether the rule accepts the loss after a crash in second %g", crashed)
+	}
+}

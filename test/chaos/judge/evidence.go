@@ -28,6 +28,8 @@ type Evidence struct {
 	Repaired []Run `json:",omitempty"`
 	// Standings has what the nodes say about the firings of RepairedJob in the end, by Unix time.
 	Standings map[int64]NodeStanding `json:",omitempty"`
+	// InGaps has the firings of RepairedJob that each node refuses to repair in the end, because of a gap in its records.
+	InGaps map[string][]FiringRange `json:",omitempty"`
 	// Undone lists the firings of the Jobs that a node has called undone in the end, although later firings had succeeded.
 	Undone []UndoneFiring `json:",omitempty"`
 	// Executions are those of ScriptedJob, and Stamps has the stamp of each applied version.

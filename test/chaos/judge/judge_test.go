@@ -331,6 +331,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
 		{"false-record", func(w *world) { w.lose("tick").fault(Wipe, 63.5, 70, "a") }},
 		{"false-record", func(w *world) { w.lose("tick").fault(Cut, 61.5, 62, "a").fault(Wipe, 65, 70, "a") }},
+		{"false-record", func(w *world) { w.lose("tick").fault(Cut, 61.5, 66, "a").fault(PowerOff, 65, 70, "a") }}, // It stays lost.
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "replace") }},
 		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},

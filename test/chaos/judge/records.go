@@ -93,7 +93,7 @@ func (e *Evidence) refuteRecord(j Job, s api.Run, runs []Run) string {
 	case s.Outcome == api.OutcomeCancelled:
 		return ""
 	case s.Outcome == api.OutcomeLost:
-		return e.refuteLoss(s, process)
+		return e.refuteLoss(j, s, process)
 	case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
 		return "" // The checker has killed the process.
 	case process != nil:
@@ -105,7 +105,7 @@ func (e *Evidence) refuteRecord(j Job, s api.Run, runs []Run) string {
 }
 
 // refuteLoss returns why a run cannot have been lost, or "". The process may be nil.
-func (e *Evidence) refuteLoss(s api.Run, process *Run) string {
+func (e *Evidence) refuteLoss(j Job, s api.Run, process *Run) string {
 	if s.StartedAt.IsZero() { // A step was claimed by a node that then failed.
 		if e.hit(anyNode, s.Firing.Time, written(s), outages...) {
 			return ""
@@ -117,12 +117,20 @@ func (e *Evidence) refuteLoss(s api.Run, process *Run) string {
 	if process != nil && e.mayLiveUntil(*process).After(end) {
 		end = e.mayLiveUntil(*process)
 	}
-	wipedBeforeSharing := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), partitions...), Wipe)
+	// If a node fails before it has shared the result, the others cannot know it until that node returns with its disk.
+	shared := e.noticed(s.Node, e.sharedBy(end), partitions...)
+	failedBeforeSharing := e.hit(s.Node, end, shared, Wipe) || e.hit(s.Node, end, shared, crashes...) && e.isCorrected(j, s)
 	crashed := e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...)
-	if wipedBeforeSharing || crashed || e.unstored(s.Node, end, end) {
+	if failedBeforeSharing || crashed || e.unstored(s.Node, end, end) {
 		return ""
 	}
 	return "its agent did not crash"
+}
+
+// isCorrected reports whether no node shows a run as lost any more in the end.
+func (e *Evidence) isCorrected(j Job, lost api.Run) bool {
+	isStillLost := func(s api.Run) bool { return s.ID == lost.ID && s.Outcome == api.OutcomeLost }
+	return !slices.ContainsFunc(e.Setup.Nodes, func(node string) bool { return slices.ContainsFunc(e.Final[node][j.Name].Runs, isStillLost) })
 }
 
 // refuteResult returns how the record of a success or failure differs from its process, or "".

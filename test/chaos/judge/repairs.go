@@ -21,6 +21,9 @@ func IsDismissed(firing time.Time) bool { return firing.Unix()%int64(5*RepairedP
 // NodeStanding is the api.Standing.Standing of a firing, according to a node.
 type NodeStanding struct{ Node, Standing string }
 
+// FiringRange stands for the firings from First to Last.
+type FiringRange struct{ First, Last time.Time }
+
 // UndoneFiring is a firing that a plain repair would start. Host is set if each host runs the job for itself.
 type UndoneFiring struct {
 	Job, Host string
@@ -64,7 +67,17 @@ func repairedTwice(e *Evidence) Verdict {
 	return v
 }
 
-// unrepairedFiring checks that each firing succeeds in the end, unless it was dismissed.
+// noNodeCanRepair reports whether all nodes say that a firing may have been repaired during a gap in their records. Only a
+// lease store leaves gaps that the other nodes do not fill.
+func (e *Evidence) noNodeCanRepair(firing time.Time) bool {
+	mayRepair := func(node string) bool {
+		return !slices.ContainsFunc(e.InGaps[node], func(r FiringRange) bool { return within(firing, r.First, r.Last) })
+	}
+	mayHaveGaps := e.Setup.Store != "" && e.hit(anyNode, e.From, e.To, outages...)
+	return mayHaveGaps && !slices.ContainsFunc(e.Setup.Nodes, mayRepair)
+}
+
+// unrepairedFiring checks that each firing succeeds in the end, unless it was dismissed or no node can repair it safely.
 func unrepairedFiring(e *Evidence) Verdict {
 	var v Verdict
 	if len(e.Repaired) == 0 {
@@ -72,7 +85,7 @@ func unrepairedFiring(e *Evidence) Verdict {
 	}
 	for _, firing := range e.RepairedFirings() {
 		v.Cases++
-		if !e.hasRepairedSuccess(firing) && !e.showsDismissal(firing) {
+		if !e.hasRepairedSuccess(firing) && !e.showsDismissal(firing) && !e.noNodeCanRepair(firing) {
 			v.add(RepairedJob, firing, "", firing, "has not succeeded, despite the repairs")
 		}
 	}

@@ -42,6 +42,25 @@ func TestRulesAboutRepairs(t *testing.T) {
 	}
 }
 
+func TestFiringMayStayUnrepairedOnlyIfAllNodesOfAStoreHaveAGap(t *testing.T) {
+	for name, c := range map[string]struct {
+		store  string
+		nodes  []string
+		passes bool
+	}{
+		"all nodes of a store":      {"etcd", []string{"a", "b", "c"}, true},
+		"two nodes of a store":      {"etcd", []string{"a", "b"}, false},
+		"all nodes without a store": {"", []string{"a", "b", "c"}, false},
+	} {
+		w := healthy().repairs(1).fault(Cut, 70, 90, "a")
+		w.Setup.Store, w.InGaps = c.store, map[string][]FiringRange{}
+		for _, node := range c.nodes {
+			w.InGaps[node] = []FiringRange{{at(56), at(60)}}
+		}
+		assert.Equal(t, c.passes, unrepairedFiring(&w.Evidence).Findings == nil, "whether the rule accepts gaps on %s", name)
+	}
+}
+
 func TestRuleAboutStandings(t *testing.T) {
 	for _, c := range []struct {
 		exits    []int
