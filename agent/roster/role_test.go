@@ -9,9 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -92,6 +94,26 @@ func TestWorkerSeesThatAVoterHasCaughtUp(t *testing.T) {
 	w.contacts.update(voter.Key, func(r *result) { r.next = time.Time{} }) // This skips the wait for the next exchange.
 	w.round(t.Context())
 	assert.Eventually(t, func() bool { return !isBehind() }, exchangeEvery, 10*time.Millisecond, "the worker should ask the voter again")
+}
+
+func TestNewVoterIsGettingItsVoteUntilItIsInTheStore(t *testing.T) {
+	t.Parallel()
+	id, err := Found("a", "a:1")
+	require.NoError(t, err)
+	id.Roster.Store = storeOf("b")
+	dir, settings := t.TempDir(), store.NewSettings()
+	t.Cleanup(settings.Close)
+	require.NoError(t, id.Save(dir))
+	var cluster Cluster
+	n := New(Config{
+		DataDir: dir, Logger: hclog.NewNullLogger(), Now: time.Now, Settings: settings,
+		Cluster: func() Cluster { return cluster }, Moved: func() {},
+	})
+	n.Configure(Options{Node: "a", Address: "a:1"})
+
+	assert.Equal(t, "is getting its vote", n.Status().Members[0].Note, "note before the node has heard from the store")
+	cluster.Store = storeOf("ab")
+	assert.Empty(t, n.Status().Members[0].Note, "note once the store includes the node")
 }
 
 // cutOff makes the node's connections to another one fail.

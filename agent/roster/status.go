@@ -82,6 +82,9 @@ func (n *Node) Status() (out Status) {
 	}
 	cluster := n.cfg.Cluster()
 	store := cluster.Store
+	if store.Version == 0 && !s.IsWorker() { // A node that has just got its vote has not heard from the store yet.
+		store = s.Roster.Store
+	}
 	connected := lists.Set(cluster.Connected)
 	out.Members = make([]MemberStatus, 0, len(s.Roster.Members))
 	for _, m := range s.Roster.Members {
