@@ -149,13 +149,26 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 			continue
 		}
 		if record, err := n.Client.RunRecord(ctx, r.nameOn(n, p.Job), p.ID); err == nil && record.Run != nil {
-			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
-			record.Run.Node = r.setup.nodeOf(record.Run.Node)
-			r.withEvidence(func(e *judge.Evidence) {
-				e.Shown[p.Job] = judge.Records{Runs: append(e.Shown[p.Job].Runs, *record.Run), Missed: e.Shown[p.Job].Missed}
-			})
+			r.addArchived(p.Job, *record.Run)
 		}
 	}
+
+	// A run can be lost before its process has written to the journal.
+	lost, _ := n.Client.QueryRuns(ctx, api.RunQuery{Node: n.NodeName, Status: []string{api.OutcomeLost}, From: seen.From, To: seen.To, Limit: 1000})
+	for _, record := range lost.Runs {
+		r.addArchived(firstName(record.Job), *record.Run)
+	}
+}
+
+// addArchived adds a record from the archive to the evidence, unless its job is not watched or its run was shown before.
+func (r *run) addArchived(job string, record api.Run) {
+	record.Node = r.setup.nodeOf(record.Node)
+	r.withEvidence(func(e *judge.Evidence) {
+		if shown, watched := e.Shown[job]; watched && !slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == record.ID }) {
+			r.t.Logf("run %s of %s is only in the archive", record.ID, job)
+			e.Shown[job] = judge.Records{Runs: append(shown.Runs, record), Missed: shown.Missed}
+		}
+	})
 }
 
 // audit adds a node's own audit of the judged firings to the evidence.
