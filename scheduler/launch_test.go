@@ -237,6 +237,20 @@ func TestStartThatHangs(t *testing.T) {
 	})
 }
 
+// The watchdog is late, as it is if the agent was frozen during a start. That start must not count as hanging at once.
+func TestStartThatWasFrozenDoesNotFailTheNextOne(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		release := make(chan struct{})
+		h.runs.patience = 29 * time.Second
+		h.runner.behave = func(string, int) behaviour { return behaviour{hang: release} }
+		h.begin(false, nil, testJob(t, "j", "*/30 * * * * * *"))
+		wait(61 * time.Second)
+		close(release)
+		wait(5 * time.Second)
+		equal(t, "starts", h.runner.of("j"), []string{"00:00:30", "00:01:00"})
+	})
+}
+
 // What waits for a launcher when its job is disabled or its deadline passes is not started.
 func TestQueuedTooLong(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {

@@ -14,7 +14,7 @@ const (
 	slowStart = 250 * time.Millisecond
 	// handoverStart is the time after which a start is aborted if a handover waits for it.
 	handoverStart = 3 * time.Second
-	// hungStart is the time after which further starts of that job fail, because each would occupy a thread.
+	// hungStart is how long a slow start may go on before further starts of that job fail, because each would occupy a thread.
 	hungStart = 10 * time.Second
 )
 
@@ -28,8 +28,10 @@ type pendingStart struct {
 	returned chan struct{} // returned is closed when the call has returned.
 
 	// mu guards the following fields.
-	launcher bool    // The caller counts as a launcher.
-	process  Process // process is the result. It is nil until the caller has locked mu again.
+	// slowSince is when the watchdog noticed the start. Unlike since, it does not precede a freeze of the agent.
+	slowSince time.Time
+	launcher  bool    // The caller counts as a launcher.
+	process   Process // process is the result. It is nil until the caller has locked mu again.
 }
 
 // over reports whether a start no longer occupies a thread.
@@ -44,7 +46,7 @@ func (p *pendingStart) over() bool {
 func (s *supervisor) hangs(job string) bool {
 	s.pending = slices.DeleteFunc(s.pending, (*pendingStart).over)
 	return slices.ContainsFunc(s.pending, func(p *pendingStart) bool {
-		return p.active.job.Name == job && time.Since(p.since) >= hungStart
+		return p.active.job.Name == job && time.Since(p.slowSince) >= hungStart
 	})
 }
 
@@ -89,6 +91,7 @@ func (s *supervisor) markSlow(p *pendingStart) {
 	if p.process != nil {
 		return
 	}
+	p.slowSince = time.Now()
 	s.pending = append(s.pending, p)
 	if p.launcher {
 		p.launcher = false
