@@ -125,8 +125,8 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 		// Only the cluster can hand out the slots.
 	case forbid && s.roles.reachable:
 		// A slow store still knows what is running.
-	case forbid && q.Action == core.StartJob && time.Since(s.roles.lost) < durationOf(core.FallbackDelay):
-		// The store may be back soon. If not, reroute moves the start.
+	case forbid && q.Action == core.StartJob && (s.mayBeConnecting() || time.Since(s.roles.lost) < durationOf(core.FallbackDelay)):
+		// The store may answer soon. If not, reroute moves the start.
 	case onlyIfNotRun:
 		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.outageReason() + "; -again runs it anyway"}
 	case q.Firing != 0 && len(c.members) > 1 && !c.mayRunAlone():
@@ -151,8 +151,11 @@ func (s *manualStarts) submit(active *activeRun, q core.Request) {
 	active.request, s.runs.asked[q.ID] = &q, active
 }
 
-// connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
+// connectWait is how long a new agent may need to reach the shared store.
 const connectWait = 5 * time.Second
+
+// mayBeConnecting reports whether the agent has started too recently to tell that it is cut off.
+func (s *manualStarts) mayBeConnecting() bool { return s.now().Sub(s.started).Abs() <= connectWait }
 
 // reroute moves waiting manual starts to the fallback lane when the shared store stops responding. It refuses
 // starts whose firing another node might run in the meantime.
@@ -162,7 +165,7 @@ func (s *manualStarts) reroute() {
 		reliesOnHistory := q.PassedOver && !q.Again || q.IsRepair
 		sharesRound := q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
 		mayRunElsewhere := core.LaneOf(q.Chain) == sharedLane && (reliesOnHistory || sharesRound)
-		cutOff := !s.roles.reachable && s.now().Sub(s.started).Abs() > connectWait
+		cutOff := !s.roles.reachable && !s.mayBeConnecting()
 		if mayRunElsewhere && cutOff {
 			s.loop.Withdraw(q)
 			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})

@@ -127,3 +127,18 @@ func TestForbidWaitsOutAGapInTheMajority(t *testing.T) {
 		}
 	})
 }
+
+func TestForbidWaitsForTheMajorityAfterTheAgentHasStarted(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("j", 10*time.Minute)
+		c.cut(c.b)
+		c.begin(testJob(t, "j", atOne, leader, concurrency(jobspec.Forbid)))
+		_, err := c.a.Dispatcher.StartJob(t.Context(), "j", 0)
+		must(t, err)
+		c.b.begin(true, c.b.co, c.jobs...)
+		time.AfterFunc(time.Second, func() { c.cut() })
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+			t.Errorf("just after the start: %v", err)
+		}
+	})
+}
