@@ -147,3 +147,11 @@ func TestResultBehindACutMayBeShownAsLostUntilItsNodeReturns(t *testing.T) {
 		assert.Equal(t, passes, falseRecord(&w.Evidence).Findings == nil, "whether the rule accepts the loss after a crash in second %g", crashed)
 	}
 }
+
+func TestLossNeedsNoReportIfItsNodeFreezesWhileItDeliversTheReport(t *testing.T) {
+	for frozen, passes := range map[float64]bool{70: true, 75: false} {
+		w := healthy().lose("tick").fault(Kill, 60.5, 70, "a").fault(Freeze, frozen, 95, "a")
+		w.Reports = w.Reports[1:]
+		assert.Equal(t, passes, missingReport(&w.Evidence).Findings == nil, "whether the rule accepts a freeze from second %g", frozen)
+	}
+}

@@ -153,6 +153,12 @@ func (e *Evidence) succeededJustBeforeWipe(s api.Run) bool {
 	return process != nil && process.succeeded() && e.hit(s.Node, process.End, process.End.Add(slack), Wipe)
 }
 
+// frozeAfterNoticingLoss reports whether the node of a lost run was frozen just after its restart, when it reports the loss.
+func (e *Evidence) frozeAfterNoticingLoss(s api.Run) bool {
+	crashed := e.faults(s.Node, s.StartedAt.Time, e.To, crashes...)
+	return len(crashed) > 0 && e.frozeDuringDelivery(s.Node, crashed[0].To)
+}
+
 func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {
 	if outcomeHooks[s.Outcome] == "" || !within(s.StartedAt.Time, e.From, e.To) {
 		return false
@@ -161,7 +167,7 @@ func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {
 		correctedByState := slices.ContainsFunc(e.Shown[j.Name].Runs, func(r api.Run) bool {
 			return r.ID == s.ID && r.Outcome == api.OutcomeCancelled
 		})
-		return !correctedByState && !e.succeededJustBeforeWipe(s)
+		return !correctedByState && !e.succeededJustBeforeWipe(s) && !e.frozeAfterNoticingLoss(s)
 	}
 
 	ended := s.FinishedAt.Time
@@ -182,11 +188,16 @@ func (e *Evidence) missNeedsReport(j Job, m api.Missed) bool {
 	return within(m.Firing.Time, e.From, e.To) && !ran && !e.mayLoseReport(m.Node, m.At.Time)
 }
 
+// frozeDuringDelivery reports whether a node was frozen beyond the time limit of a report that it had just queued. Such a
+// delivery is not repeated, because it may have arrived.
+func (e *Evidence) frozeDuringDelivery(node string, queued time.Time) bool {
+	exceedsLimit := func(f Fault) bool { return f.To.Sub(f.From) > 5*slack-time.Second }
+	return slices.ContainsFunc(e.faults(node, queued, queued.Add(slack), Freeze), exceedsLimit)
+}
+
 // mayLoseReport reports whether a fault may have ended the delivery of a report that a node has queued.
 func (e *Evidence) mayLoseReport(node string, queued time.Time) bool {
-	// A delivery that is frozen beyond its time limit is not repeated, because it may have arrived.
-	exceedsLimit := func(f Fault) bool { return f.To.Sub(f.From) > 5*slack-time.Second }
-	if slices.ContainsFunc(e.faults(node, queued, queued.Add(slack), Freeze), exceedsLimit) {
+	if e.frozeDuringDelivery(node, queued) {
 		return true
 	}
 
