@@ -155,3 +155,13 @@ func TestLossNeedsNoReportIfItsNodeFreezesWhileItDeliversTheReport(t *testing.T)
 		assert.Equal(t, passes, missingReport(&w.Evidence).Findings == nil, "whether the rule accepts a freeze from second %g", frozen)
 	}
 }
+
+func TestSuccessOfAnOlderFiringEndsNoRetry(t *testing.T) {
+	for firing, passes := range map[float64]bool{30: true, 0: false, 61: false} {
+		w := healthy().erase("flaky")
+		w.run("flaky", "a", 60, 1, 60, 1)
+		w.run("flaky", "a", firing, 1, 62, 0)
+		w.run("flaky", "a", 60, 2, 67, 0)
+		assert.Equal(t, passes, wrongRetry(&w.Evidence).Findings == nil, "whether the rule accepts the retry after a success of firing %g", firing)
+	}
+}

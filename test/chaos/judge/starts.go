@@ -263,7 +263,8 @@ func wrongRetry(e *Evidence) Verdict {
 func (e *Evidence) successBetween(failure time.Time, retry Run) (Run, bool) {
 	for _, s := range e.runsOf(retry.Job) {
 		between := s.Start.After(failure) && s.End.Add(slack).Before(retry.Start)
-		if s.succeeded() && between && !e.mayBeUnheard(s, retry) {
+		isOfOlderFiring := !e.manual(s) && s.Firing.Before(retry.Firing) // A slow store can delay such a run until now.
+		if s.succeeded() && between && !isOfOlderFiring && !e.mayBeUnheard(s, retry) {
 			return s, true
 		}
 	}
