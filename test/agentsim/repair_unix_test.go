@@ -75,8 +75,8 @@ func TestStateRefusesARepairWhoseNodeLacksTheRecords(t *testing.T) {
 }
 
 // A state combines the oldest of many requests. The second node has the record of the newest request among them, but has
-// missed the others and cannot ask for them. It takes their results for unknown, so only -lost would repeat them.
-func TestStateRefusesARepairWhoseNodeHasAGap(t *testing.T) {
+// missed the others and cannot ask for them. It must not repeat them, even with -lost.
+func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
 	testutil.Costly(t)
 	term := newTerminal(t)
 	term.pause = 100 * time.Millisecond
@@ -104,10 +104,9 @@ func TestStateRefusesARepairWhoseNodeHasAGap(t *testing.T) {
 		term.expect(first, "repair -from "+firing, 0, "Repaired 11 of 11")
 		sleep(2 * scheduler.RecordsSettle)
 
-		plan := get[api.RepairPlan](second, "/repair?lost=true&from="+firing+"&to="+firing)
-		require.Len(t, plan.Work, 1, "the work that the second node plans")
-		path := "/jobs/j/firings/" + firing + "/repair?if_unchanged=" + plan.Work[0].Firings[0].Fingerprint
-		assert.ErrorContains(t, second.running.call(http.MethodPost, path, nil, nil), "may have been started since")
+		term.expect(second, "repair -lost -from "+firing+" -to "+firing, 1, "it may have been repaired during a gap in this node's records")
+		isOther := func(p *process) bool { return p.firing.Sub(w.began) != time.Minute }
+		assert.Len(t, slices.DeleteFunc(f.startsSince(0), isOther), 2, "the failed run and its repair")
 	})
 }
 
