@@ -38,9 +38,10 @@
 //
 // One job fails whenever a file exists, and the checker keeps running "yacron2 repair" through two nodes at once. A
 // firing may start again only after it has failed. It also tries to dismiss every fifth firing. After the faults, the
-// checker adds -lost. Every other firing must then succeed, and the standing that the nodes report for each firing must
-// agree with what the job has written. This job is omitted in the same setups, and where nodes lose their disks or drop
-// packets. TestRepairsFinishEachFiringOnce in test/agentsim also checks chains, Forbid and EveryNode.
+// checker adds -lost. Every other firing must then succeed, unless all nodes of a lease store decline it because of gaps in
+// their records. The standing that the nodes report for each firing must agree with what the job has written. This job is
+// omitted in the same setups, and where nodes lose their disks or drop packets. TestRepairsFinishEachFiringOnce in
+// test/agentsim also checks chains, Forbid and EveryNode.
 //
 // Runs of three minutes, the default, also check onProblem, except with +tiny, +volatile and +soak. One job hangs, a
 // step is retried forever, the receiver answers with errors, and the sending node loses its secret. Every gap in a
