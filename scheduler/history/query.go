@@ -163,10 +163,8 @@ func (h *DB) ClusterRunRefs(job string, n int) []*Run {
 func (h *DB) ClusterMissed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.records.own.missed.last(job, n), h.records.others.missed.last(job, n))
-	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
-	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.same(&b) })
-	return tail(all, n)
+	all := slices.Concat(tail(h.records.own.missed.of(job), n), tail(h.records.others.missed.of(job), n))
+	return lists.Map(tail(BestMisses(refs(all)), n), func(m *Missed) Missed { return *m })
 }
 
 // ClusterStarted returns the active runs of all nodes, sorted by start time.
