@@ -99,14 +99,15 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 
 // hasRecordsOf reports whether this node has the records of some recent requests in the period of a chain. Time alone proves
 // nothing, because records can be held up for any length of time. The newest request must have its run here, if it had one. The
-// older ones are not known individually, so their records must also have had time to arrive, and must not lie in a gap.
+// older ones are not known individually, so their records must also have had time to arrive. If those may lie in a gap, the
+// plan leaves their firings alone (see RepeatsInGap).
 func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, sources recordSources) bool {
 	switch {
 	case repeat.First.After(c.Period.Last), repeat.Last.Before(c.Period.First):
 		return false
 	case r.isOwn(c.chainSource):
 		return true
-	case r.now.Sub(repeat.At) < scheduler.RecordsSettle, r.mayLackOlderRequests(repeat):
+	case r.now.Sub(repeat.At) < scheduler.RecordsSettle:
 		return false
 	case repeat.LeftNoRun:
 		return true
