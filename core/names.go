@@ -18,8 +18,9 @@ type Names struct {
 // NamedJob holds the name of a job and its renamedFrom setting, as they appear in the configuration.
 type NamedJob struct {
 	Name, RenamedFrom string
-	// HasRecords is set if the history has records under Name from before the rename. It is needed only if RenamedFrom is set.
-	HasRecords bool
+	// HasRecords reports whether the history has records under Name from before the rename. Resolve calls it only for a new
+	// rename. It may be nil if there are no such records.
+	HasRecords func() bool
 }
 
 // NewNames returns a table that contains the given namings.
@@ -158,7 +159,7 @@ func (n Names) addRename(job NamedJob, isID func(name string) bool, now Time) {
 
 	// Decide whether the new name has belonged to a different job. If only the new name has a schedule, it has not: this job
 	// has already run under the new name, and renamedFrom was added afterwards.
-	belongedToOtherJob := job.HasRecords
+	belongedToOtherJob := job.HasRecords != nil && job.HasRecords()
 	if isID(string(holder)) {
 		belongedToOtherJob = isID(string(id))
 	}

@@ -128,7 +128,7 @@ func TestRenamedJobTakesOnlyTheNameOfADeletedJob(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			names := loadFiles(Names{}, 0, c.files...)
-			job := NamedJob{Name: "b", RenamedFrom: "a", HasRecords: c.hasRecords}
+			job := NamedJob{Name: "b", RenamedFrom: "a", HasRecords: func() bool { return c.hasRecords }}
 			hasState := func(name string) bool { return slices.Contains(c.states, name) }
 			for _, now := range []Time{10 * hour, 11 * hour} {
 				names = names.Resolve([]NamedJob{job}, nil, hasState, now)

@@ -35,7 +35,7 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 		return false
 	}
 	jobs := lists.Map(plan.Jobs, func(j *jobspec.Job) core.NamedJob {
-		return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom, HasRecords: j.RenamedFrom != "" && p.hasEarlierRecords(j, plan.Elect)}
+		return core.NamedJob{Name: j.Name, RenamedFrom: j.RenamedFrom, HasRecords: func() bool { return p.hasEarlierRecords(j, plan.Elect) }}
 	})
 	scheduled := sync.OnceValue(p.scheduledJobs)
 	isID := func(name string) bool {
@@ -50,8 +50,8 @@ func (p *jobTable) resolveNames(plan Plan) bool {
 	return !slices.Equal(names.All(), known.All())
 }
 
-// hasEarlierRecords reports whether a renamed job's new name has runs or missed firings, apart from those of nodes that had
-// loaded the rename already. Unless one node runs the job for the cluster, only the records of this node count.
+// hasEarlierRecords reports whether a renamed job's new name has runs or missed firings that were recorded before the rename.
+// Unless one node runs the job for the cluster, only the records of this node count.
 func (p *jobTable) hasEarlierRecords(job *jobspec.Job, elect bool) bool {
 	runs, misses := p.history.RecentRunRefs, p.history.Missed
 	if elect && job.ClusterPolicy != election.EveryNode {

@@ -78,7 +78,7 @@ func TestCoverageDecodesOnlyChangedMarks(t *testing.T) {
 func TestQueryOfADeletedJobWhoseNameWasTaken(t *testing.T) {
 	a := open(t, Config{})
 	fill(t, a, ran("a", 0, history.Success), ran("b", 1, history.Failure))
-	renamed := []core.NamedJob{{Name: "b", RenamedFrom: "a", HasRecords: true}}
+	renamed := []core.NamedJob{{Name: "b", RenamedFrom: "a", HasRecords: func() bool { return true }}}
 	a.cfg.Recent.SetNames(core.Names{}.Resolve(renamed, nil, func(string) bool { return false }, core.TimeOf(today.AddDate(1, 0, 0))), "")
 	for pattern, want := range map[string]string{"b": "a", "b~old": "b", "*~old": "b"} {
 		assert.Equal(t, []string{want}, lists.Map(all(t, a, Query{Job: pattern}), history.Record.Job), "records for %q", pattern)
