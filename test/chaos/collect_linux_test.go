@@ -137,15 +137,15 @@ func (r *run) collectDelay(ctx context.Context, n *testcluster.Node) {
 	}
 }
 
-// collectDisplaced asks a node for those of its runs that were never seen among the newest. While it was down, others
-// may have displaced them.
+// collectDisplaced asks a node for those of its runs whose results were never seen among the newest. While it was down,
+// others may have displaced them.
 func (r *run) collectDisplaced(n *testcluster.Node) {
 	seen := r.snapshot()
 	ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
 	defer cancel()
 	for _, p := range seen.Runs {
 		shown, watched := seen.Shown[p.Job]
-		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.To) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
+		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.To) || shown.HasResult(p.ID) {
 			continue
 		}
 		if record, err := n.Client.RunRecord(ctx, r.nameOn(n, p.Job), p.ID); err == nil && record.Run != nil {
@@ -160,11 +160,12 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 	}
 }
 
-// addArchived adds a record from the archive to the evidence, unless its job is not watched or its run was shown before.
+// addArchived adds a record from the archive to the evidence, unless its job is not watched or it tells nothing new.
 func (r *run) addArchived(job string, record api.Run) {
 	record.Node = r.setup.nodeOf(record.Node)
 	r.withEvidence(func(e *judge.Evidence) {
-		if shown, watched := e.Shown[job]; watched && !slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == record.ID }) {
+		isSame := func(s api.Run) bool { return s.ID == record.ID && s.Outcome == record.Outcome }
+		if shown, watched := e.Shown[job]; watched && !shown.HasResult(record.ID) && !slices.ContainsFunc(shown.Runs, isSame) {
 			r.t.Logf("run %s of %s is only in the archive", record.ID, job)
 			e.Shown[job] = judge.Records{Runs: append(shown.Runs, record), Missed: shown.Missed}
 		}

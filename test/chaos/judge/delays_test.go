@@ -143,7 +143,10 @@ func TestOnlyTheFirstStartsOnAHungDiskCanPassAShortDeadline(t *testing.T) {
 func TestResultBehindACutMayBeShownAsLostUntilItsNodeReturns(t *testing.T) {
 	for crashed, passes := range map[float64]bool{65: true, 69: false} {
 		w := healthy().lose("tick").fault(Cut, 61.5, 66, "a").fault(PowerOff, crashed, 80, "a")
+		assert.NotEmpty(t, falseRecord(&w.Evidence).Findings, "findings if the record has only left the history")
+
 		w.Final = map[string]map[string]Records{"a": healthy().Shown, "b": healthy().Shown, "c": healthy().Shown}
+		w.Shown["tick"] = Records{Runs: append(w.Shown["tick"].Runs, healthy().Shown["tick"].Runs[0])}
 		assert.Equal(t, passes, falseRecord(&w.Evidence).Findings == nil, "whether the rule accepts the loss after a crash in second %g", crashed)
 	}
 }

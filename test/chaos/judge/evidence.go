@@ -294,6 +294,11 @@ type Records struct {
 	Missed []api.Missed
 }
 
+// HasResult reports whether there is a record of a run that does not call it lost.
+func (r Records) HasResult(id string) bool {
+	return slices.ContainsFunc(r.Runs, func(run api.Run) bool { return run.ID == id && run.Outcome != api.OutcomeLost })
+}
+
 // Retained is how many runs, and how many missed firings, the history keeps of a job.
 const Retained = 50
 

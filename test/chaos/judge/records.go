@@ -127,10 +127,11 @@ func (e *Evidence) refuteLoss(j Job, s api.Run, process *Run) string {
 	return "its agent did not crash"
 }
 
-// isCorrected reports whether no node shows a run as lost any more in the end.
+// isCorrected reports whether a node has shown the result of a lost run, and no node shows the run as lost in the end.
 func (e *Evidence) isCorrected(j Job, lost api.Run) bool {
 	isStillLost := func(s api.Run) bool { return s.ID == lost.ID && s.Outcome == api.OutcomeLost }
-	return !slices.ContainsFunc(e.Setup.Nodes, func(node string) bool { return slices.ContainsFunc(e.Final[node][j.Name].Runs, isStillLost) })
+	showsLoss := func(node string) bool { return slices.ContainsFunc(e.Final[node][j.Name].Runs, isStillLost) }
+	return e.Shown[j.Name].HasResult(lost.ID) && !slices.ContainsFunc(e.Setup.Nodes, showsLoss)
 }
 
 // refuteResult returns how the record of a success or failure differs from its process, or "".
