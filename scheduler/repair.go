@@ -21,7 +21,7 @@ var (
 const (
 	// RepeatsKept is how long the state of a chain remembers a Repeat.
 	RepeatsKept = time.Duration(core.RepeatsKept) * time.Millisecond
-	// repairPlanLife is how long a RepairCondition is valid. It is well below RepeatsKept.
+	// repairPlanLife is how long a RepairCondition is valid. It must be much shorter than RepeatsKept.
 	repairPlanLife = 10 * time.Minute
 	// RecordsSettle is how long a node that has caught up with the cluster may still lack the record of a start.
 	RecordsSettle = ledger.RecordsSettle

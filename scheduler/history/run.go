@@ -82,8 +82,8 @@ type Run struct {
 	// EntryID is set for an entry of a crontab among the configuration files. See entry.go.
 	EntryID string `json:"entry,omitempty"`
 
-	// RenamedFrom is the name that the job had before Job, as far as the record's node knew. The DB sets it, so that a node
-	// that loads the rename later can tell the record from those of a deleted job with the same name.
+	// RenamedFrom is the job's former name, if the record's node knew one. The DB sets it. It shows a node that loads the
+	// rename later that the record belongs to the renamed job, and not to a deleted job that had the same name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Outlived is set if the job was renamed or removed during the run.
 	Outlived Outlived `json:"outlived,omitempty"`

@@ -312,7 +312,7 @@ func TestNoFiringStartsUnderTwoNames(t *testing.T) {
 	}
 }
 
-// The other nodes must not take the new name for that of a deleted job, although they already have a record with that name.
+// The other nodes already have a record with the new name. They must not conclude that it belongs to a deleted job.
 func TestRunUnderANewNameBeforeOtherNodesLoadIt(t *testing.T) {
 	playRenames(t, "voter lease", func(f *fleet, term *terminal) {
 		job := f.jobOn(sharedTag, "backup", "1", nil)

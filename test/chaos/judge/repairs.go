@@ -21,7 +21,7 @@ func IsDismissed(firing time.Time) bool { return firing.Unix()%int64(5*RepairedP
 // NodeStanding is the api.Standing.Standing of a firing, according to a node.
 type NodeStanding struct{ Node, Standing string }
 
-// FiringRange stands for the firings from First to Last.
+// FiringRange is a range of firings that includes First and Last.
 type FiringRange struct{ First, Last time.Time }
 
 // UndoneFiring is a firing that a plain repair would start. Host is set if each host runs the job for itself.
