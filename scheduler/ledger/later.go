@@ -125,9 +125,9 @@ func (e *Entry) WasProblem() bool {
 	return isOpen && !isIntended && !e.IsProblem && e.LaterSuccess != nil
 }
 
-// Results returns those runs of a job that were its latest result when they ended. The latest result is that of the newest
-// firing, or of a later run without a firing. Results therefore omits trials, and the runs that a user has requested for older
-// firings. The runs must be sorted by their end times.
+// Results returns those runs of a job that were its latest result when they ended. It omits trials, and the runs that a user
+// has requested for a firing that a newer firing or a success without a firing has overtaken. The runs must be sorted by their
+// end times.
 func Results(job *jobspec.Job, runs []*history.Run) []*history.Run {
 	if !slices.ContainsFunc(runs, (*history.Run).IsBackfill) {
 		return runs
