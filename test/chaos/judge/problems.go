@@ -22,7 +22,7 @@ func problemStays(e *Evidence) Verdict {
 
 // hasRecovered reports whether the newest finished run of a job began after the faults, and succeeded. A failure on
 // another node at about the same time may have been recorded last, so such a success does not count. Neither does a
-// success if the records show that an overlapping run failed later.
+// success that overlaps a failure which may have been recorded later.
 func (e *Evidence) hasRecovered(job string) bool {
 	finished := filter(e.runsOf(job), func(r Run) bool { return !r.End.IsZero() })
 	if len(finished) == 0 {
@@ -33,14 +33,15 @@ func (e *Evidence) hasRecovered(job string) bool {
 	return last.succeeded() && last.Start.After(e.Healed) && !slices.ContainsFunc(finished, mayEndLater) && !e.overlapsLaterFailure(last)
 }
 
-// overlapsLaterFailure reports whether a failed run began before a run's recorded end, and has ended after it. An agent
-// notices the end of a process some time after the process has written to the journal.
+// overlapsLaterFailure reports whether a failed run overlaps a run, and has ended after it or at about the same time. An agent
+// handles the ends of processes concurrently, so it may record them in either order.
 func (e *Evidence) overlapsLaterFailure(run Run) bool {
 	records := e.Shown[run.Job].Runs
 	i := slices.IndexFunc(records, func(s api.Run) bool { return s.ID == run.ID })
 	return i >= 0 && slices.ContainsFunc(records, func(s api.Run) bool {
-		ended := records[i].FinishedAt.Time
-		return s.Outcome == api.OutcomeFailure && s.StartedAt.Before(ended) && s.FinishedAt.After(ended)
+		started, ended := records[i].StartedAt.Time, records[i].FinishedAt.Time
+		overlaps := s.StartedAt.Before(ended) && s.FinishedAt.After(started)
+		return s.Outcome == api.OutcomeFailure && overlaps && s.FinishedAt.Add(slack).After(ended)
 	})
 }
 
