@@ -204,7 +204,7 @@ func unrecordedRun(e *Evidence) Verdict {
 			continue
 		}
 		v.Cases++
-		if e.hasRecord(r) {
+		if e.hasRecord(r) || e.hasRecordFromState(r) {
 			continue
 		}
 		recordLost := e.hit(r.Node, r.Start, e.To, Wipe) || e.recordMayBeDeleted(r.Node, e.aliveUntil(r)) || e.unstored(r.Node, r.Start, r.Start)
@@ -214,6 +214,13 @@ func unrecordedRun(e *Evidence) Verdict {
 		}
 	}
 	return v
+}
+
+// hasRecordFromState reports whether a run's node crashed just after the run had ended, and the history has the result from
+// the agreed state. That record has another ID, and takes the place of the node's own record, which calls the run lost.
+func (e *Evidence) hasRecordFromState(r Run) bool {
+	isOfRun := func(s api.Run) bool { return s.Node == r.Node && e.writtenFromState(e.job(r.Job), s, []Run{r}) }
+	return !r.End.IsZero() && e.hit(r.Node, r.End, r.End.Add(slack), crashes...) && slices.ContainsFunc(e.Shown[r.Job].Runs, isOfRun)
 }
 
 // nodesDisagree checks that all nodes show the same history after the faults. Through a store, a node gets
