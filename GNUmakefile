@@ -233,7 +233,7 @@ FULL_CHAOS_soak    = CHAOS_SETUP=gossip3+soak
 $(filter full-chaos/%,$(FULL_chaos)): full-chaos/%:
 	$(MAKE) chaos $(FULL_CHAOS_$*)
 
-# ./test/agentsim alone needs about 25 minutes of CPU time.
+# ./test/agentsim alone needs about 50 minutes of CPU time.
 .PHONY: test-long
 test-long: TIMEOUT = 60m
 test-long: stores uitools ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
