@@ -137,8 +137,8 @@ func (r *run) collectDelay(ctx context.Context, n *testcluster.Node) {
 	}
 }
 
-// collectDisplaced asks a node for those of its runs whose results were never seen among the newest. While it was down,
-// others may have displaced them.
+// collectDisplaced reads from a node's archive the results that the checker has not seen. The checker polls only the newest
+// records of each job, and newer runs may have filled that list while the node was down.
 func (r *run) collectDisplaced(n *testcluster.Node) {
 	seen := r.snapshot()
 	ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
@@ -164,8 +164,8 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 func (r *run) addArchived(job string, record api.Run) {
 	record.Node = r.setup.nodeOf(record.Node)
 	r.withEvidence(func(e *judge.Evidence) {
-		isSame := func(s api.Run) bool { return s.ID == record.ID && s.Outcome == record.Outcome }
-		if shown, watched := e.Shown[job]; watched && !shown.HasResult(record.ID) && !slices.ContainsFunc(shown.Runs, isSame) {
+		shown, watched := e.Shown[job]
+		if watched && !shown.HasResult(record.ID) && !slices.Contains(shown.Outcomes(record.ID), record.Outcome) {
 			r.t.Logf("run %s of %s is only in the archive", record.ID, job)
 			e.Shown[job] = judge.Records{Runs: append(shown.Runs, record), Missed: shown.Missed}
 		}

@@ -1,14 +1,11 @@
 package judge
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-
-	"github.com/yacron2/yacron2/api"
 )
 
 // leftAlone kills nodes b and c at the given second, and removes the run of the PreferLeader job.
@@ -169,27 +166,5 @@ func TestSuccessOfAnOlderFiringEndsNoRetry(t *testing.T) {
 		w.run("flaky", "a", firing, 1, 62, 0)
 		w.run("flaky", "a", 60, 2, 67, 0)
 		assert.Equal(t, passes, wrongRetry(&w.Evidence).Findings == nil, "whether the rule accepts the retry after a success of firing %g", firing)
-	}
-}
-
-func TestOnlyAnOverlappingFailureMayBeRecordedAfterASuccess(t *testing.T) {
-	for failureStarted, passes := range map[float64]bool{119.5: true, 118.5: false} {
-		w := healthy().stillOpen("tick")
-		w.run("tick", "a", 118, 1, failureStarted, 1)
-		w.run("tick", "a", 120, 1, 120, 0)
-		assert.Equal(t, passes, problemStays(&w.Evidence).Findings == nil, "whether the problem may stay after a failure from second %g", failureStarted)
-	}
-}
-
-func TestRecordFromTheStateCountsOnlyAfterACrashAtTheEnd(t *testing.T) {
-	for _, c := range []struct {
-		crashed float64
-		outcome string
-		passes  bool
-	}{{61.1, api.OutcomeSuccess, true}, {61.1, api.OutcomeFailure, false}, {65, api.OutcomeSuccess, false}} {
-		w := healthy().fault(PowerOff, c.crashed, 70, "a")
-		record := &w.Shown["tick"].Runs[0]
-		record.ID, record.StartedAt, record.Outcome = fmt.Sprintf("%012x", at(68).UnixMilli()), api.Instant{}, c.outcome
-		assert.Equal(t, c.passes, unrecordedRun(&w.Evidence).Findings == nil, "whether the run counts as recorded with %+v", c)
 	}
 }

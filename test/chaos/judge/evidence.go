@@ -294,9 +294,20 @@ type Records struct {
 	Missed []api.Missed
 }
 
-// HasResult reports whether there is a record of a run that does not call it lost.
+// Outcomes returns the outcomes that the records give for a run. A run that was shown as lost can get its result later.
+func (r Records) Outcomes(id string) []string {
+	var outcomes []string
+	for _, run := range r.Runs {
+		if run.ID == id {
+			outcomes = append(outcomes, run.Outcome)
+		}
+	}
+	return outcomes
+}
+
+// HasResult reports whether a run has an outcome other than lost.
 func (r Records) HasResult(id string) bool {
-	return slices.ContainsFunc(r.Runs, func(run api.Run) bool { return run.ID == id && run.Outcome != api.OutcomeLost })
+	return slices.ContainsFunc(r.Outcomes(id), func(outcome string) bool { return outcome != api.OutcomeLost })
 }
 
 // Retained is how many runs, and how many missed firings, the history keeps of a job.
@@ -382,12 +393,12 @@ func (e *Evidence) recorded(j Job, firing time.Time, node string, outcomes ...st
 
 // lost reports whether any node has shown a run as lost.
 func (e *Evidence) lost(r Run) bool {
-	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID && s.Outcome == api.OutcomeLost })
+	return slices.Contains(e.Shown[r.Job].Outcomes(r.ID), api.OutcomeLost)
 }
 
 // hasRecord reports whether any node has shown a run.
 func (e *Evidence) hasRecord(r Run) bool {
-	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID })
+	return len(e.Shown[r.Job].Outcomes(r.ID)) > 0
 }
 
 // findRun returns the run with an ID, or nil.

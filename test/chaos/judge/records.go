@@ -129,8 +129,9 @@ func (e *Evidence) refuteLoss(j Job, s api.Run, process *Run) string {
 
 // isCorrected reports whether a node has shown the result of a lost run, and no node shows the run as lost in the end.
 func (e *Evidence) isCorrected(j Job, lost api.Run) bool {
-	isStillLost := func(s api.Run) bool { return s.ID == lost.ID && s.Outcome == api.OutcomeLost }
-	showsLoss := func(node string) bool { return slices.ContainsFunc(e.Final[node][j.Name].Runs, isStillLost) }
+	showsLoss := func(node string) bool {
+		return slices.Contains(e.Final[node][j.Name].Outcomes(lost.ID), api.OutcomeLost)
+	}
 	return e.Shown[j.Name].HasResult(lost.ID) && !slices.ContainsFunc(e.Setup.Nodes, showsLoss)
 }
 
@@ -151,15 +152,15 @@ func (e *Evidence) refuteResult(s api.Run, process Run) string {
 
 func sameOutcome(r Run, s api.Run) bool { return r.succeeded() == (s.Outcome == api.OutcomeSuccess) }
 
-// writtenFromState reports whether another node has recorded one of the runs from the agreed state, which has no run IDs.
+// isFromState reports whether a record gives the result of a run as the agreed state has it, without a start time or run ID.
+func isFromState(s api.Run, r Run) bool {
+	return s.StartedAt.IsZero() && r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && sameOutcome(r, s)
+}
+
+// writtenFromState reports whether a fault has made another node record one of the runs from the agreed state.
 func (e *Evidence) writtenFromState(j Job, s api.Run, runs []Run) bool {
 	nodeHadFault := e.hit(s.Node, s.Firing.Time, written(s), outages...)
-	if !s.StartedAt.IsZero() || !nodeHadFault && !e.ownerWasAway(j, s) {
-		return false
-	}
-	return slices.ContainsFunc(runs, func(r Run) bool {
-		return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && sameOutcome(r, s)
-	})
+	return slices.ContainsFunc(runs, func(r Run) bool { return isFromState(s, r) }) && (nodeHadFault || e.ownerWasAway(j, s))
 }
 
 // ownerWasAway reports whether the owner of a job may have lacked the original of a record that it wrote. Through a store,
@@ -216,10 +217,10 @@ func unrecordedRun(e *Evidence) Verdict {
 	return v
 }
 
-// hasRecordFromState reports whether a run's node crashed just after the run had ended, and the history has the result from
-// the agreed state. That record has another ID, and takes the place of the node's own record, which calls the run lost.
+// hasRecordFromState reports whether a run's node crashed just after the run had ended, and another node has recorded the
+// result from the agreed state. The history then shows only that record, which has a different ID.
 func (e *Evidence) hasRecordFromState(r Run) bool {
-	isOfRun := func(s api.Run) bool { return s.Node == r.Node && e.writtenFromState(e.job(r.Job), s, []Run{r}) }
+	isOfRun := func(s api.Run) bool { return s.Node == r.Node && isFromState(s, r) }
 	return !r.End.IsZero() && e.hit(r.Node, r.End, r.End.Add(slack), crashes...) && slices.ContainsFunc(e.Shown[r.Job].Runs, isOfRun)
 }
 
