@@ -247,7 +247,7 @@ func onlyNewestCatchesUp(c *candidate) verdict {
 
 // jobFailedLastTime implements onlyIfLastSucceeded for a first job. Catch-up work first waits for the run before it.
 func jobFailedLastTime(c *candidate) verdict {
-	awaitsResult := c.work.Kind == CatchUp && c.activity.isBusy()
+	awaitsResult := c.work.Kind == CatchUp && (c.activity.retryWaits || c.isBehindRun())
 	if !awaitsResult && c.isHaltedByFailure(c.job) {
 		return skipped(LastFailed)
 	}

@@ -98,10 +98,25 @@ func waitsForItsTurn(c *candidate) bool {
 	}
 	a := c.activity
 	olderRoundGoesFirst := !c.work.isRetry() && (a.retryWaits || a.olderCatchUpWaits)
-	if a.isRunning() || olderRoundGoesFirst {
+	if olderRoundGoesFirst || c.isBehindRun() {
 		return true
 	}
 	return c.job.isStep() && (a.runsOnSilentNode || c.in.Facts[c.job.ID].isRunningOutside(c.chain.lane()))
+}
+
+// isBehindRun reports whether work that takes turns must wait for a run of its job. With Allow, a catch-up does not
+// wait for newer firings that have started on time. If their runs always overlap, it would otherwise never start.
+func (c *candidate) isBehindRun() bool {
+	if !c.activity.isRunning() || c.job.Concurrency != Allow || c.job.isStep() {
+		return c.activity.isRunning()
+	}
+	for r, w := range c.state.Rounds.all() {
+		isNewerAndOnTime := w.Kind == Scheduled && r.Firing > c.round.Firing
+		if w.Job == c.work.Job && c.isRunning(r, w) && !isNewerAndOnTime {
+			return true
+		}
+	}
+	return false
 }
 
 // takesTurns reports whether the work must wait for the same job's earlier rounds, regardless of the

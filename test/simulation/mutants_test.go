@@ -54,6 +54,7 @@ var mutants = []mutant{
 	{"firstJobsQueueDifferently", "return false", mixed},
 	{"passOnQueuePosition", "return", mixed},
 	{"catchUpIfDelayed", "return", mixed},
+	{"isBehindRun", "return c.activity.isRunning() && (c.job.Concurrency != Allow || c.job.isStep())", mixed},
 	{"queueOverflows", "return true", mixed},
 	{"replaceIsNotPossible", "c.work.Replacing = false", "quiet, mixed jobs, drains"},
 	{"rewindIfClockWasSetBack", "return", "single, clock ahead and back"},

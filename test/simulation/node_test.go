@@ -310,6 +310,7 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 // process is a run of a job. It goes on when its agent crashes.
 type process struct {
 	core.Entry
+	kind      core.WorkKind
 	node      *node
 	holder    core.Holder
 	plan      plan
@@ -325,7 +326,7 @@ type process struct {
 }
 
 func (a *agent) start(e core.Start) {
-	p := &process{Entry: e.Entry, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
+	p := &process{Entry: e.Entry, kind: e.Kind, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
 	p.record = core.Record{
 		Firing: e.Firing, RequestedAt: e.RequestedAt, Request: e.Request, Attempt: e.Attempt,
 		Started: a.now(), Manual: e.Kind == core.Manual, Node: a.name,
