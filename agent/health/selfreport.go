@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // SelfReport contains the facts about a node that only the node itself can know. Each node sends its report to the
@@ -50,6 +51,8 @@ const (
 type JobReport struct {
 	Lacks  string `json:"lacks,omitempty"` // Lacks says why the machine cannot start the job.
 	IsStep bool   `json:"-"`               // The job follows other jobs in a chain.
+	// RenamedFrom lets a node that has not yet loaded a rename find the report.
+	RenamedFrom string `json:"renamed_from,omitempty"`
 
 	// The rest is set only if each host decides its own firings.
 	StateError string `json:"state_error,omitempty"`
@@ -87,6 +90,23 @@ func (r *JobReport) IsZero() bool {
 	hasRecords := r.Failed != nil || r.Missed != nil || r.Undone != nil
 	isOnTime := len(r.Overdue) == 0 && r.FiringReport == FiringReport{}
 	return canStart && isOnTime && !hasRecords
+}
+
+// AddFormerNames lists the report of each renamed job under its former name too.
+func (r *SelfReport) AddFormerNames() {
+	for _, job := range r.Jobs {
+		if _, isTaken := r.Jobs[job.RenamedFrom]; job.RenamedFrom != "" && !isTaken {
+			r.Jobs[job.RenamedFrom] = job
+		}
+	}
+}
+
+// OfJob returns the report of a job. The reporting node may still know the job by its former name.
+func (r *SelfReport) OfJob(job *jobspec.Job) JobReport {
+	if report, ok := r.Jobs[job.Name]; ok || job.RenamedFrom == "" {
+		return report
+	}
+	return r.Jobs[job.RenamedFrom]
 }
 
 // confinedGrace is the minimum Problem.Grace of a confined worker's trouble. It limits the rate of

@@ -118,5 +118,6 @@ func ReportOf(host history.Host) (report health.SelfReport, ok bool) {
 			}
 		}
 	}
+	report.AddFormerNames()
 	return report, true
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -63,4 +64,21 @@ func TestEachAgentPublishesItsFirstReport(t *testing.T) {
 			t.Errorf("%d annotations were written, want one for each agent", written)
 		}
 	})
+}
+
+func TestReportOfAJobIsFoundDuringARename(t *testing.T) {
+	before, after := &jobspec.Job{Name: "old"}, &jobspec.Job{Name: "new", RenamedFrom: "old"}
+	for _, c := range []struct{ writer, reader *jobspec.Job }{{before, after}, {after, before}} {
+		db := history.NewMemoryWith(history.DefaultLimits(), time.Now)
+		jobs := map[string]health.JobReport{c.writer.Name: {Lacks: "its program", RenamedFrom: c.writer.RenamedFrom}}
+		r := SelfReporter{
+			Node: func() string { return "a" }, UsesLease: func() bool { return false }, History: db, Logger: hclog.NewNullLogger(),
+			Report: func() health.SelfReport { return health.SelfReport{Jobs: jobs} },
+		}
+		r.publish(t.Context())
+
+		report, _ := ReportOf(db.Host("a"))
+		assert.Equal(t, "its program", report.OfJob(c.reader).Lacks, "the report of %s, for a node that calls it %s", c.writer.Name, c.reader.Name)
+		assert.Zero(t, report.OfJob(&jobspec.Job{Name: "other"}), "the report of a different job")
+	}
 }

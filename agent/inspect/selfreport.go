@@ -38,7 +38,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 			}
 		}
 		if !own.IsZero() {
-			own.IsStep = len(job.After) > 0
+			own.IsStep, own.RenamedFrom = len(job.After) > 0, job.RenamedFrom
 			report.Jobs[job.Name] = own
 		}
 	}

@@ -215,7 +215,7 @@ func (s *snapshot) placesOf(job *jobspec.Job, owner string) (places []health.Pla
 		}
 		place := health.Place{Name: host.Name, Down: host.Down, Away: host.Away, Confined: host.Confined}
 		if !host.Down {
-			place.JobReport = host.Report.Jobs[job.Name]
+			place.JobReport = host.Report.OfJob(job)
 		}
 		places = append(places, place)
 	}

@@ -336,6 +336,45 @@ func TestRunUnderANewNameBeforeOtherNodesLoadIt(t *testing.T) {
 	})
 }
 
+// The victim, which is not the sender of onProblem, gets a rename before or after the other nodes. Meanwhile one job has an
+// undone firing there, and another job fails there and recovers.
+func TestAlertsOfAHostThatHasOtherNames(t *testing.T) {
+	for _, victimIsFirst := range []bool{true, false} {
+		t.Run(fmt.Sprint("victim first ", victimIsFirst), func(t *testing.T) {
+			playRenames(t, clusterPlaces, func(f *fleet, _ *terminal) {
+				jobs := []object{
+					f.jobOn(ownTag, "undone", "2-59", object{"clusterPolicy": everyNode, "onMissed": "run-all"}),
+					f.jobOn(ownTag, "failing", "2-59", object{"clusterPolicy": everyNode}),
+				}
+				f.behave = func(a attempt) (milliseconds, failsOneIn uint32) {
+					failsIn := map[string]int{"undone": 2, "failing": 8}[firstName(a.job)]
+					if a.firing.Minute() == failsIn {
+						return 1000, 1
+					}
+					return 1000, 0
+				}
+				f.giveJobs(firstNames.file(jobs...), f.hosts...)
+				f.victim.shutDown() // The oldest process is the sender.
+				f.victim.start()
+				f.sleepUntil(6, 20)
+				before := f.alertsOf("undone")
+				require.NotEmpty(f.t, before, "alerts of the job with an undone firing")
+
+				first, last := f.hosts[:1], f.hosts[1:]
+				if !victimIsFirst {
+					first, last = last, first
+				}
+				f.giveJobs(renamed.file(jobs...), first...)
+				f.sleepUntil(14, 20)
+				f.giveJobs(renamed.file(jobs...), last...)
+				f.sleepUntil(17, 20)
+				assert.Equal(f.t, before, f.alertsOf("undone"), "alerts of the job with an undone firing")
+				assert.Equal(f.t, "+8 -9", f.alertsOf("failing"), "alerts of the job that has failed")
+			})
+		})
+	}
+}
+
 func TestFiringDuringTheDeploymentOfARenameIsCaughtUp(t *testing.T) {
 	playRenames(t, allPlaces, func(f *fleet, _ *terminal) {
 		job := f.jobOn(ownTag, "backup", "1,3,5,7,9,11", object{"onMissed": "run-once"})
