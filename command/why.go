@@ -159,6 +159,9 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.
 	if !at.IsZero() {
 		label, answer = "Firing", instantText(api.At(at))+": this node has no record of that firing: the job was not due, or the record has expired"
 	}
+	if owed := why.Owed; owed != nil && !at.Before(owed.First.Time) && !at.After(owed.Last.Time) {
+		answer = instantText(api.At(at)) + ": the job has not caught up to that time yet"
+	}
 	if start := at.Add(time.Duration(why.Delay) * time.Second); !at.After(e.Now()) && start.After(e.Now()) {
 		answer = instantText(api.At(at)) + ": splay delays this firing until " + instantText(api.At(start))
 	}

@@ -141,6 +141,15 @@ func TestFormerNameLeadsToThePresentName(t *testing.T) {
 	run(t, nil, "job", "show", "warm", "-address", address).expect(t, exitFailed, nil, []string{`the job "warm" was renamed to "web-warm"`})
 }
 
+func TestWhyOfAFiringInTheBacklog(t *testing.T) {
+	first := time.Date(2026, 3, 1, 9, 0, 0, 0, time.UTC)
+	why := api.Why{Name: "backup", Node: "yacron-a", Owed: &api.Owed{Count: 2, First: api.At(first), Last: api.At(first.Add(time.Hour))}}
+	address := serve(t, map[string]any{"/jobs/backup/why": why})
+	for hour, want := range map[string]string{"08": "no record", "09": "not caught up", "10": "not caught up", "11": "no record"} {
+		run(t, nil, "why", "backup", "-at", "2026-03-01T"+hour+":00:00Z", "-address", address).expect(t, exitOK, []string{want}, nil)
+	}
+}
+
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
 	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"the job has not run or been due yet\n"}, nil)
