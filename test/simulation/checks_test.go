@@ -331,7 +331,8 @@ func (w *world) checkOverlap(p *process, j *job) {
 		w.check(others(counted, true, excludes) == 0, "overlap", p.Run)
 	}
 	if p.kind == core.CatchUp && j.edited == nil {
-		alsoCatchesUp := func(o *process) bool { return o.Job == p.Job && o.kind == core.CatchUp }
+		// With Allow, a job that has moved to another chain does not wait for its runs in the former chain.
+		alsoCatchesUp := func(o *process) bool { return o.Chain == p.Chain && o.Job == p.Job && o.kind == core.CatchUp }
 		w.check(others(suspectAfter, true, alsoCatchesUp) == 0, "catch-up runs overlap", p.Run)
 	}
 	if slices.Contains(p.Uses, cpu) {
