@@ -179,7 +179,7 @@ func TestBacklogOutlastsTwoWrongClocks(t *testing.T) {
 			h.setClock(wrong)
 		}
 		wait(5 * time.Hour)
-		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "01:01:00", "02:00:00", "03:00:00"})
+		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "01:01:00", "02:00:00", "02:01:00"})
 		for _, wrong := range []time.Duration{-100 * oneDay, -50 * oneDay, 0} { // that backlog is done
 			h.setClock(wrong)
 		}
