@@ -220,7 +220,7 @@ func unrecordedRun(e *Evidence) Verdict {
 // hasRecordFromState reports whether a run's node crashed just after the run had ended, and another node has recorded the
 // result from the agreed state. The history then shows only that record, which has a different ID.
 func (e *Evidence) hasRecordFromState(r Run) bool {
-	isOfRun := func(s api.Run) bool { return s.Node == r.Node && isFromState(s, r) }
+	isOfRun := func(s api.Run) bool { return s.Node == r.Node && e.writtenFromState(e.job(r.Job), s, []Run{r}) }
 	return !r.End.IsZero() && e.hit(r.Node, r.End, r.End.Add(slack), crashes...) && slices.ContainsFunc(e.Shown[r.Job].Runs, isOfRun)
 }
 
