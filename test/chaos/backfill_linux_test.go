@@ -29,13 +29,16 @@ func (s setup) backfilledJobs() (jobs []object) {
 	if !s.hasBackfills() {
 		return nil
 	}
+	// Replace can stop a run while it writes its first line. The signal then kills date, and must wait for that line.
 	command := fmt.Sprintf(`cd "$%s"
-log() { echo "$1 $YACRON2_RUN_ID $(date +%%s%%N) $2" >>%s; }
-trap 'log end %d; exit %[3]d' TERM
+log() { until t=$(date +%%s%%N); do :; done; echo "$1 $YACRON2_RUN_ID $t $2" >>%s; }
+trap 'stopped=1' TERM
 log start "$YACRON2_JOB_NAME $YACRON2_FIRING $YACRON2_ATTEMPT $%s"
+trap 'log end %d; exit %[4]d' TERM
+[ -z "$stopped" ] || kill $$
 case $YACRON2_FIRING in %d-*) sleep %g & ;; *) sleep %g & ;; esac
 wait; trap "" TERM; log end 0`,
-		dirVariable, backfillJournal, judge.Terminated, nodeVariable, firstPastFiring.Year(), pastRunTime.Seconds(), currentRunTime.Seconds())
+		dirVariable, backfillJournal, nodeVariable, judge.Terminated, firstPastFiring.Year(), pastRunTime.Seconds(), currentRunTime.Seconds())
 	for _, job := range judge.BackfilledJobs {
 		jobs = append(jobs, object{
 			"name": job.Name, "clusterPolicy": judge.Leader, "concurrencyPolicy": job.ConcurrencyPolicy, "command": command,
