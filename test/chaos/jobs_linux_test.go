@@ -89,6 +89,11 @@ func workload(s setup) []job {
 		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
 			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
+	// This job is always running, but its backlog must run too. Longer outages than those of a single agent would leave
+	// a backlog that takes minutes.
+	if s.single() && s.Pipeline {
+		jobs = append(jobs, job{Job: spec{Name: "overlapping", Period: 2 * second, OnMissed: judge.RunAll, Lasts: 3 * second}})
+	}
 	if s.hasWorkers() {
 		jobs = pinToWorkers(jobs)
 	}
