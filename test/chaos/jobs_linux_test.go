@@ -89,8 +89,8 @@ func workload(s setup) []job {
 		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
 			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
-	// This job is always running, but its backlog must run too. Longer outages than those of a single agent would leave
-	// a backlog that takes minutes.
+	// The runs of this job always overlap, and its missed firings must still be caught up. Clusters omit the job, because
+	// their outages last longer, and catching up would take minutes.
 	if s.single() && s.Pipeline {
 		jobs = append(jobs, job{Job: spec{Name: "overlapping", Period: 2 * second, OnMissed: judge.RunAll, Lasts: 3 * second}})
 	}
