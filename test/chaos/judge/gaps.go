@@ -195,13 +195,16 @@ func noRecovery(e *Evidence) Verdict {
 }
 
 // isTrueLastMessage reports whether a message rightly says that a firing was never done, and that its record is gone. Such a
-// message has no end. Its key ends with the job and the firing.
+// message has no end. The job and the firing come from the end of the key, because a message that another node has taken
+// over has no list of jobs.
 func (e *Evidence) isTrueLastMessage(p Problem) bool {
-	if p.Code != api.CodeUndoneForgotten || len(p.Jobs) != 1 {
+	rest, instant, _ := strings.CutLast(p.Key, "\t")
+	_, job, _ := strings.CutLast(rest, "\t")
+	firing, err := time.Parse(time.DateTime+"Z07:00", instant)
+	if p.Code != api.CodeUndoneForgotten || e.job(job).Name == "" || err != nil {
 		return false
 	}
-	firing, err := time.Parse(time.DateTime+"Z07:00", p.Key[strings.LastIndex(p.Key, "\t")+1:])
-	return err == nil && !slices.ContainsFunc(e.runsOf(p.Jobs[0]), func(r Run) bool {
+	return !slices.ContainsFunc(e.runsOf(job), func(r Run) bool {
 		return r.Firing.Equal(firing) && r.succeeded() && len(e.healthy([]string{r.Node}, r.Start, r.End.Add(slack))) > 0 // A fault can lose its record.
 	})
 }

@@ -91,9 +91,17 @@ func TestFiringThatHasSucceededIsNotUndone(t *testing.T) {
 func TestMessageAboutAForgottenFiringNeedsNoEndIfItIsTrue(t *testing.T) {
 	w := healthy()
 	run := w.Runs[0]
-	for firing, isTrue := range map[time.Time]bool{run.Firing: false, run.Firing.Add(-time.Hour): true} {
-		p := Problem{Key: "trouble\t" + firing.UTC().Format(time.DateTime+"Z"), Code: api.CodeUndoneForgotten, Jobs: []string{run.Job}}
-		w.Messages = []Message{{At: at(30), Problems: []Problem{p}}}
-		assert.Equal(t, isTrue, noRecovery(&w.Evidence).Findings == nil, "whether the rule accepts the message about %v", firing)
+	for _, tt := range []struct {
+		name, job string
+		firing    time.Time
+		isTrue    bool
+	}{
+		{"a firing that never ran", run.Job, run.Firing.Add(-time.Hour), true},
+		{"a firing that succeeded", run.Job, run.Firing, false},
+		{"an unknown job", "unknown", run.Firing, false},
+	} {
+		key := "trouble\tundone-forgotten\ta\t" + tt.job + "\t" + tt.firing.UTC().Format(time.DateTime+"Z")
+		w.Messages = []Message{{At: at(30), Problems: []Problem{{Key: key, Code: api.CodeUndoneForgotten}}}}
+		assert.Equal(t, tt.isTrue, noRecovery(&w.Evidence).Findings == nil, "whether the rule accepts a message about %s", tt.name)
 	}
 }
