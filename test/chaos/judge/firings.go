@@ -48,7 +48,7 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 	if !j.Forbid {
 		return false
 	}
-	if e.mayAwaitSlowGrant(j, firing) {
+	if e.mayAwaitSlowGrant(j, firing) || e.mayAwaitSlowRetry(j, firing) {
 		return true
 	}
 	decided := e.decided(j, firing)

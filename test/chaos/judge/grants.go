@@ -93,3 +93,20 @@ func (e *Evidence) mayAwaitSlowGrant(j Job, firing time.Time) bool {
 		})
 	})
 }
+
+// mayAwaitSlowRetry is like mayAwaitSlowGrant for a retry, which has no starting deadline. A node with slow links grants
+// the retry again with each write, until a different node takes over.
+func (e *Evidence) mayAwaitSlowRetry(j Job, firing time.Time) bool {
+	earlier := filter(e.runsOf(j.Name), func(r Run) bool { return r.Start.Before(firing) && !e.manual(r) })
+	if len(earlier) == 0 {
+		return false
+	}
+	last := slices.MaxFunc(earlier, func(a, b Run) int { return a.Start.Compare(b.Start) })
+	due := last.End.Add(RetryDelay)
+	if last.Exit == 0 || last.Attempt > j.Retries || !within(firing, due, due.Add(UnusedGrantLimit)) {
+		return false
+	}
+	return slices.ContainsFunc(e.runners(j, due, firing), func(node string) bool {
+		return slices.ContainsFunc(e.faults(node, due, firing, Cut), func(cut Fault) bool { return cut.Delay > 0 })
+	})
+}

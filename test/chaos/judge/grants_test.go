@@ -87,3 +87,26 @@ func TestForbidSkipsWhileANodeWithAFastClockHoldsAGrant(t *testing.T) {
 		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(c.firing)), "whether a skip is allowed with %+v", c)
 	}
 }
+
+func TestForbidSkipsOnlyWhileARetryWaitsOnASlowLink(t *testing.T) {
+	for name, c := range map[string]struct {
+		slowNode      string
+		attempt, exit int
+		retry, firing float64
+		mayBeSkipped  bool
+	}{
+		"a retry that waits":          {"a", 1, 1, 110, 80, true},
+		"a retry that has run":        {"a", 1, 1, 70, 80, false},
+		"a retry that waits too long": {"a", 1, 1, 110, 100, false},
+		"a success":                   {"a", 1, 0, 110, 80, false},
+		"the last attempt":            {"a", 2, 1, 110, 80, false},
+		"a node without the job":      {"c", 1, 1, 110, 80, false},
+	} {
+		w := healthy()
+		job := Job{Name: "sync", Forbid: true, Retries: 1, Period: 4 * time.Second, Nodes: []string{"a", "b"}}
+		w.fault(Cut, 40, 130, c.slowNode).lastFault().Delay = 3 * time.Second
+		w.run(job.Name, "b", 60, c.attempt, 60, c.exit)
+		w.run(job.Name, "b", 60, c.attempt+1, c.retry, 0)
+		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(job, at(c.firing)), "whether Forbid may skip after %s", name)
+	}
+}
