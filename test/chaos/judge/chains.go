@@ -40,15 +40,19 @@ func chainOrder(e *Evidence) Verdict {
 // mayOvertake reports whether a job before it, an approval or a fault has delayed a run of a step. The step then takes a
 // later round first, because it runs "the oldest that is ready".
 func (e *Evidence) mayOvertake(step Job, later, delayed Run) bool {
-	notReady := e.precededAfter(step, delayed.Firing, e.earliestGrant(step, later)) || e.approvedAfter(step, delayed.Firing, later.Start)
+	chosen := e.earliestGrant(step, later)
+	notReady := e.precededAfter(step, delayed.Firing, chosen) || e.approvedAfter(step, delayed.Firing, chosen)
 	return notReady || e.hit(anyNode, delayed.Firing, delayed.Start, outages...)
 }
 
-// earliestGrant returns the earliest time at which a run of a step can have been chosen.
+// earliestGrant returns the earliest time at which a run of a step can have been chosen. The jobs before it have ended
+// by then, and so has the step's previous run.
 func (e *Evidence) earliestGrant(step Job, run Run) time.Time {
 	earliest := run.Start.Add(-slack)
 	for _, r := range e.Runs {
-		if slices.Contains(step.After, r.Job) && r.Firing.Equal(run.Firing) && within(r.End, earliest, run.Start) {
+		isBefore := slices.Contains(step.After, r.Job) && r.Firing.Equal(run.Firing)
+		isOtherRound := r.Job == step.Name && !r.Firing.Equal(run.Firing)
+		if (isBefore || isOtherRound) && within(r.End, earliest, run.Start) {
 			earliest = r.End
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // The round of second 60 is ready at second 61, and its step runs before the step of an older round.
@@ -48,5 +50,19 @@ func TestRemovalStopsARoundOnlyWithAReportOfTheLoss(t *testing.T) {
 			found := chainStalled(&w.Evidence).Findings
 			assert.Equal(t, c.allowed, len(found) == 0, "whether the stop is allowed; findings: %v", found)
 		})
+	}
+}
+
+func TestLaterRoundOvertakesOnlyIfItCanHaveBeenChosenBeforeTheApproval(t *testing.T) {
+	step := Job{Name: "ship", After: []string{"gate"}}
+	previous := Run{Job: step.Name, Firing: at(10), Start: at(59), End: at(59.9)}
+	later := Run{Job: step.Name, Firing: at(30), Start: at(60), End: at(61)}
+	delayed := Run{Job: step.Name, Firing: at(20), Start: at(62), End: at(63)}
+	for approved, mayOvertake := range map[float64]bool{59.8: false, 59.95: true, 60.5: true} {
+		e := Evidence{
+			Runs:     []Run{previous, later, delayed},
+			Requests: []Request{{Action: api.Approve, Job: "gate", Firing: delayed.Firing, Done: at(approved)}},
+		}
+		assert.Equal(t, mayOvertake, e.mayOvertake(step, later, delayed), "with an approval at second %v", approved)
 	}
 }
