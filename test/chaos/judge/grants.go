@@ -101,12 +101,10 @@ func (e *Evidence) mayAwaitSlowRetry(j Job, firing time.Time) bool {
 	if len(earlier) == 0 {
 		return false
 	}
-	last := slices.MaxFunc(earlier, func(a, b Run) int { return a.Start.Compare(b.Start) })
+	last := earlier[len(earlier)-1]
 	due := last.End.Add(RetryDelay)
-	if last.Exit == 0 || last.Attempt > j.Retries || !within(firing, due, due.Add(UnusedGrantLimit)) {
+	if !j.retriesAfter(last) || !within(firing, due, due.Add(UnusedGrantLimit)) {
 		return false
 	}
-	return slices.ContainsFunc(e.runners(j, due, firing), func(node string) bool {
-		return slices.ContainsFunc(e.faults(node, due, firing, Cut), func(cut Fault) bool { return cut.Delay > 0 })
-	})
+	return slices.ContainsFunc(e.runners(j, due, firing), func(node string) bool { return e.hadSlowLinks(node, due, firing) })
 }

@@ -58,8 +58,11 @@ func (e *Evidence) clusterCouldStart(j Job, from, to time.Time) bool {
 
 // mayBeImpaired reports whether a node had slow links or a failing disk in a period.
 func (e *Evidence) mayBeImpaired(node string, from, to time.Time) bool {
-	isSlow := func(f Fault) bool { return f.Delay > 0 }
-	return e.hit(node, from, to, DiskHang, DiskFull) || slices.ContainsFunc(e.faults(node, from, to, Cut), isSlow)
+	return e.hit(node, from, to, DiskHang, DiskFull) || e.hadSlowLinks(node, from, to)
+}
+
+func (e *Evidence) hadSlowLinks(node string, from, to time.Time) bool {
+	return slices.ContainsFunc(e.faults(node, from, to, Cut), func(cut Fault) bool { return cut.Delay > 0 })
 }
 
 // catchUpTime is the time in which a job is expected to work off a backlog.
@@ -175,14 +178,18 @@ func noRetry(e *Evidence) Verdict {
 	return v
 }
 
+// retriesAfter reports whether a run has failed, and the job's settings allow another attempt.
+func (j Job) retriesAfter(r Run) bool {
+	return r.Exit != 0 && r.Exit != j.FinalCode && r.Attempt <= j.Retries
+}
+
 // mustBeRetried reports whether a run has failed with a retry left, and nothing can have prevented that retry.
 func (e *Evidence) mustBeRetried(r Run) bool {
-	if r.Exit == 0 || !within(r.Firing, e.From, e.To) || e.manual(r) {
+	j := e.job(r.Job)
+	if !j.retriesAfter(r) || !within(r.Firing, e.From, e.To) || e.manual(r) {
 		return false
 	}
-	j := e.job(r.Job)
-	final := r.Attempt > j.Retries || r.Exit == j.FinalCode || e.cancelled(r, r.Attempt+1)
-	if final || j.After != nil {
+	if j.After != nil || e.cancelled(r, r.Attempt+1) {
 		return false
 	}
 	due := r.End.Add(RetryDelay + slack)
