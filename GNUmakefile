@@ -21,7 +21,7 @@ TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
 # The commit of the latest release, with which make apidiff and make peers compare.
-PREVIOUS_RELEASE ?= ce3a169b
+PREVIOUS_RELEASE ?= ce24bee3
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
 

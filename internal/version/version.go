@@ -7,7 +7,7 @@ import (
 )
 
 // Source is the version of this source tree. Builds from a working copy report it.
-const Source = "0.12.0"
+const Source = "0.13.0"
 
 // release is set by the linker for releases.
 var release string

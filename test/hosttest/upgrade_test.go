@@ -72,7 +72,7 @@ func TestUpgradeAndRestartKeepJobs(t *testing.T) {
 
 // packPrevious packs the previous release as released.deb in the directory $0.
 const packPrevious = `
-git archive ce3a169b | tar -xC "$0"
+git archive ce24bee3 | tar -xC "$0"
 cd "$0"
 make release SOURCE_DATE_EPOCH="$(date +%s)" TARGET="linux/$(go env GOARCH)" SKIP=archive,sbom,image,vuln
 mv dist/*.deb released.deb

@@ -40,7 +40,7 @@ var (
 		"0.9.0":  releasedAt("250da9e3"),
 		"0.10.0": releasedAt("5ed716c5"),
 		"0.11.0": releasedAt("ce3a169b"),
-		"0.12.0": releasedAt("96043f0c"),
+		"0.12.0": releasedAt("ce24bee3"),
 	}
 )
 
@@ -86,7 +86,7 @@ func ReleaseBinary(tb testing.TB, version string) string {
 }
 
 // PreviousVersion is the newest release. Only it can share a cluster with this version, and be downgraded to.
-const PreviousVersion = "0.11.0"
+const PreviousVersion = "0.12.0"
 
 // PreviousBinary returns the path of the agent of PreviousVersion. It is built from
 // the repository's history unless YACRON2_PREVIOUS_BINARY names it.
