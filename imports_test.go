@@ -53,7 +53,7 @@ var mayImport = map[string][]string{
 	"agent/audit/trail": {"internal/jobset", "agent/audit", "agent/config", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/lists", "internal/timing", "internal/clip"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/lists"},
 	"agent/alarm":       {"internal/jobset", "agent/health", "agent/hostjobs", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"internal/jobset", "agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "scheduler/outcome", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
+	"agent/health":      {"internal/jobset", "agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/ledger", "scheduler/outcome", "scheduler/schedule", "internal/errortext", "internal/lists", "internal/shell", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"internal/jobset", "agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock", "internal/clip"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "scheduler/run", "scheduler/run/stdio", "internal/safefile", "internal/clip"},

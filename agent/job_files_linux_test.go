@@ -52,3 +52,34 @@ func TestJobIsStoppedWithoutItsCopy(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, start.Reason, "the job's files cannot be copied", "why a run does not start")
 }
+
+func TestFilesBesideAScriptAreReported(t *testing.T) {
+	t.Parallel()
+	parent, err := os.MkdirTemp("/tmp", "copies") //nolint:usetesting // Root refuses the parents of t.TempDir, which are private.
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, os.RemoveAll(parent)) })
+	require.NoError(t, os.Chmod(parent, 0o755))
+	script := `cd "$(dirname "$0")"; chmod u+w .; echo "$PYTHONDONTWRITEBYTECODE" >orders.sql`
+	a := startNode(t, "node-a", "jobs: [{name: backup, schedule: '@yearly', script: backup.sh}]\n", "",
+		map[string]string{"backup.sh": script}, func(o *Options) { o.CopyDirs = []string{parent} })
+	_, err = a.client.StartRun(t.Context(), "backup")
+	require.NoError(t, err)
+
+	var problem api.OpenProblem
+	testutil.Await(t, "the files are reported", func() bool {
+		found, err := a.client.Problems(t.Context())
+		if err != nil || len(found) == 0 {
+			return false
+		}
+		problem = found[0]
+		return true
+	})
+	saved, err := filepath.Glob(parent + "/*/*/files/orders.sql")
+	require.NoError(t, err)
+	require.Len(t, saved, 1, "saved files")
+	assert.Equal(t, "A run of backup has saved files beside its script, where later runs do not find them: "+saved[0]+".", problem.Cause)
+	assert.Contains(t, problem.Repair, "rm -r "+filepath.Dir(filepath.Dir(saved[0])))
+	text, err := os.ReadFile(saved[0])
+	require.NoError(t, err)
+	assert.Equal(t, "1\n", string(text), "PYTHONDONTWRITEBYTECODE of the run")
+}

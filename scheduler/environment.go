@@ -113,6 +113,9 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	job, r := active.job, &active.record
 	inherited := host.environ
 	implied := append(accountVariables(job.RunAs), directoryVariables(job.WorkingDirectory)...)
+	if job.Files != nil { // Python would add __pycache__ to the copy, which the agent would then have to keep.
+		implied = append(implied, jobspec.EnvVar{Key: "PYTHONDONTWRITEBYTECODE", Value: "1"})
+	}
 	if job.Crontab != nil {
 		inherited, implied = nil, nil
 	}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -42,7 +44,7 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 		return Event{}, err
 	}
 	active.record.OutputFile = active.createValueFile(t.host())
-	defer copyForTrial(active)()
+	defer t.copyFiles(active)()
 	active.process = run.Start(t.spec(active))
 	stop := context.AfterFunc(ctx, active.process.Cancel)
 	defer stop()
@@ -75,7 +77,7 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	}
 	active.record.OutputFile = active.createValueFile(t.host())
 	defer active.collectValues(nil)
-	defer copyForTrial(active)()
+	defer t.copyFiles(active)()
 	spec := t.spec(active)
 	if spec.Refusal != "" {
 		return nil, errors.New(spec.Refusal)
@@ -89,13 +91,17 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	return shown, nil
 }
 
-// copyForTrial gives a trial the copy of its files, and returns a function that removes the copy.
-func copyForTrial(active *activeRun) (remove func()) {
+// copyFiles gives the trial the copy of its files, and returns a function that removes the copy.
+func (t Trial) copyFiles(active *activeRun) (remove func()) {
 	copies := jobfiles.NewCopies(jobfiles.DefaultParents())
 	active.acquireFiles(copies)
 	return func() {
 		active.releaseFiles()
 		copies.Close()
+		for _, kept := range copies.Kept() {
+			_, _ = fmt.Fprintf(t.Stderr, "warning: the job has saved files beside its script, where later runs do not find them: %s\n"+
+				"Make the job save them in a directory of its own, and delete %s.\n", strings.Join(kept.Files, ", "), kept.Dir)
+		}
 	}
 }
 

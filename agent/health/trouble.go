@@ -33,6 +33,7 @@ const (
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"
+	codeKeptFiles   = "files-kept"
 	codeHostJobs    = "too-many-host-jobs"
 	codeIgnored     = "not-in-effect"
 	codeUndelivered = "undelivered"

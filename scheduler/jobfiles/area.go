@@ -1,11 +1,11 @@
 package jobfiles
 
 import (
-	"context"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -71,48 +71,26 @@ func (a *area) close() {
 	_ = os.Remove(a.path)
 }
 
-// removeLeftovers removes the areas that no agent has locked and no process uses. It reports whether processes still use
-// any such area. It stops early when ctx ends.
-func removeLeftovers(ctx context.Context, parents []string) (remain bool) {
-	for _, parent := range parents {
-		entries, _ := os.ReadDir(parent) // Most parents do not exist on all systems.
-		for _, entry := range entries {
-			if !entry.IsDir() || !strings.HasPrefix(entry.Name(), areaPrefix) {
-				continue
-			}
-			path := filepath.Join(parent, entry.Name())
-			if !isAbandoned(path) {
-				continue
-			}
-			if isUsedByProcess(entry.Name()) {
-				remain = true
-			} else {
-				removeArea(ctx, path)
-			}
-		}
+// closeIfEmpty closes the area if it is empty or gone, and reports whether it has done so.
+func (a *area) closeIfEmpty() bool {
+	if a.isInPlace() && os.Remove(a.path) != nil {
+		return false
 	}
-	return remain
+	a.dir.Close()
+	return true
 }
 
-// removeArea removes one copy after the other until ctx ends, and then the empty area.
-func removeArea(ctx context.Context, path string) {
-	gates, _ := os.ReadDir(path) // A leftover does no harm.
-	for _, gate := range gates {
-		if ctx.Err() != nil {
-			return
+// gateNames returns the names of the area's gates. It includes the gates of which only the inventory is left.
+func (a *area) gateNames() (names []string) {
+	entries, _ := os.ReadDir(a.path) // What cannot be read stays.
+	for _, entry := range entries {
+		name := strings.TrimSuffix(strings.TrimSuffix(entry.Name(), inventoryEnding), keptEnding)
+		if entry.IsDir() || name != entry.Name() {
+			names = append(names, name)
 		}
-		removeTree(filepath.Join(path, gate.Name()))
 	}
-	_ = os.Remove(path)
-}
-
-// removeTree is os.RemoveAll for read-only directories. It ignores errors, because a leftover does no harm.
-func removeTree(path string) {
-	if os.RemoveAll(path) == nil || os.Geteuid() == 0 {
-		return
-	}
-	_ = setDirModes(path, 0o700)
-	_ = os.RemoveAll(path)
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // setDirModes sets the mode of a directory and of all directories below it.

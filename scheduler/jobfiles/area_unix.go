@@ -54,18 +54,17 @@ func openLocked(path string) (*os.File, error) {
 	return dir, nil
 }
 
-// isAbandoned reports whether an area belongs to this account, and its agent has ended.
-func isAbandoned(path string) bool {
+// lockAbandoned locks an area and returns it, if it belongs to this account and its agent has ended. Otherwise it returns nil.
+func lockAbandoned(path string) *area {
 	info, err := os.Lstat(path)
 	if err != nil || !isOwn(info) || info.Mode()&0o001 == 0 { // newArea sets that bit only after it has the lock.
-		return false
+		return nil
 	}
 	dir, err := openLocked(path)
 	if err != nil {
-		return false
+		return nil
 	}
-	dir.Close()
-	return true
+	return &area{path: path, dir: dir, info: info}
 }
 
 // admit lets one further account enter a gate. Without access control lists, the account must own the gate. It can then

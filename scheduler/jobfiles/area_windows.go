@@ -11,6 +11,6 @@ func checkParent(string) error { return nil }
 
 func openLocked(path string) (*os.File, error) { return os.Open(path) }
 
-func isAbandoned(string) bool { return false }
+func lockAbandoned(string) *area { return nil }
 
 func admit(string, int) error { return errors.ErrUnsupported }

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// retryEvery is the pause before the next attempt to make a copy.
+	// retryEvery is the pause before the next attempt to make a copy, and before the next look at the kept copies.
 	retryEvery = 5 * time.Second
 	// sweepEvery is the pause before the next look at leftovers that were still in use.
 	sweepEvery = time.Minute
@@ -29,8 +29,9 @@ var errClosed = errors.New("the agent is stopping")
 // Need describes the copy that a job needs. Jobs with the same files and the same account share a copy.
 type Need struct {
 	Set       *Set
-	Generated *File // a file that the agent adds, such as a rewritten script, or nil
-	UID       int   // of the account that runs the job
+	Generated *File    // a file that the agent adds, such as a rewritten script, or nil
+	UID       int      // of the account that runs the job
+	Jobs      []string // the names by which a Kept copy is described
 }
 
 type key struct {
@@ -58,12 +59,14 @@ func (n Need) files() []*File {
 // Copies makes and removes the copies of one agent. Its methods are safe for concurrent use.
 type Copies struct {
 	parents []string
-	wake    chan struct{}
+	wake    chan struct{} // Copies may have to be made or removed.
+	ended   chan struct{} // A copy was added to uncompared.
 
 	// disk is held while copies are made or removed. It is locked before mu.
-	disk   sync.Mutex
-	areas  map[string]*area // by parent
-	closed bool
+	disk      sync.Mutex
+	areas     map[string]*area // by parent
+	leftovers []*leftover      // Only Maintain changes the list, and may read it without the lock.
+	closed    bool
 
 	mu       sync.Mutex
 	wanted   map[key]Need
@@ -71,13 +74,16 @@ type Copies struct {
 	users    map[*Copy]int // every copy on the disk, with the number of runs that use it
 	failures map[key]error
 	adopted  int // the number of calls of HoldLeftovers that have not been released
+
+	uncompared map[*Copy]bool // the copies that have not been searched for foreign files since their last run ended
+	kept       []keptGate     // A change needs both locks.
 }
 
 // NewCopies returns Copies that use the first of the parent directories that works. See DefaultParents.
 func NewCopies(parents []string) *Copies {
 	return &Copies{
-		parents: parents, wake: make(chan struct{}, 1), areas: map[string]*area{},
-		current: map[key]*Copy{}, users: map[*Copy]int{}, failures: map[key]error{},
+		parents: parents, wake: make(chan struct{}, 1), ended: make(chan struct{}, 1), areas: map[string]*area{},
+		current: map[key]*Copy{}, users: map[*Copy]int{}, failures: map[key]error{}, uncompared: map[*Copy]bool{},
 	}
 }
 
@@ -88,12 +94,14 @@ func (c *Copies) Keep(needs []Need) {
 	defer c.mu.Unlock()
 	c.wanted = make(map[key]Need, len(needs))
 	for _, n := range needs {
+		n.Jobs = append(c.wanted[n.key()].Jobs, n.Jobs...)
 		c.wanted[n.key()] = n
 	}
 	notify.Send(c.wake)
 }
 
-// Acquire returns a copy, which stays until release is called. It makes the copy if it is missing or damaged.
+// Acquire returns a copy, which stays until release is called. It makes a new copy if the present one is missing or
+// damaged, or if an earlier run has left files in it.
 func (c *Copies) Acquire(n Need) (_ *Copy, release func(), err error) {
 	found := c.useCurrent(n)
 	if found == nil {
@@ -101,28 +109,38 @@ func (c *Copies) Acquire(n Need) (_ *Copy, release func(), err error) {
 			return nil, nil, err
 		}
 	}
-	return found, func() { c.release(found) }, nil
+	return found, func() { c.endRun(found) }, nil
 }
 
-// useCurrent returns the current copy, and counts one more run for it. It returns nil if that copy is missing or damaged.
+// useCurrent returns the current copy, and counts one more run for it. It returns nil if Acquire needs a new copy.
 func (c *Copies) useCurrent(n Need) *Copy {
 	c.mu.Lock()
 	found := c.current[n.key()]
-	if found != nil {
-		c.users[found]++
+	if found == nil {
+		c.mu.Unlock()
+		return nil
 	}
+	c.users[found]++
+	isUncompared := c.uncompared[found]
+	delete(c.uncompared, found)
 	c.mu.Unlock()
 
-	if found != nil && !found.isIntact() {
-		c.mu.Lock()
-		if c.current[found.key] == found {
-			delete(c.current, found.key)
-		}
-		c.mu.Unlock()
+	if !found.isIntact() || isUncompared && found.foreignFiles() != nil {
+		c.retire(found)
 		c.release(found)
 		return nil
 	}
 	return found
+}
+
+// retire keeps later runs from getting a copy.
+func (c *Copies) retire(made *Copy) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.current[made.key] == made {
+		delete(c.current, made.key)
+		notify.Send(c.wake)
+	}
 }
 
 // useNew makes a copy, and counts one run for it.
@@ -132,6 +150,11 @@ func (c *Copies) useNew(n Need) (*Copy, error) {
 	if found := c.useCurrent(n); found != nil { // Another caller has made it meanwhile.
 		return found, nil
 	}
+	c.mu.Lock()
+	if wanted, ok := c.wanted[n.key()]; ok {
+		n.Jobs = wanted.Jobs
+	}
+	c.mu.Unlock()
 	made, err := c.write(n)
 
 	c.mu.Lock()
@@ -191,6 +214,20 @@ func (c *Copies) writeBelow(parent string, n Need) (*Copy, error) {
 	return c.areas[parent].write(n)
 }
 
+// endRun releases a copy that a run may have changed. It does not wait for the disk, so that the run is recorded in any case.
+func (c *Copies) endRun(used *Copy) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.users[used]--
+	switch {
+	case c.isUnused(used):
+		notify.Send(c.wake)
+	case c.users[used] == 0:
+		c.uncompared[used] = true
+		notify.Send(c.ended)
+	}
+}
+
 func (c *Copies) release(used *Copy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -213,50 +250,54 @@ func (c *Copies) Failure(n Need) error {
 	return c.failures[n.key()]
 }
 
-// HoldLeftovers keeps the copies of earlier agents until release is called. The agent calls it for each run that it
-// takes over. Searching the processes is not enough for such a run, because a process can overwrite its environment and
-// its arguments.
-func (c *Copies) HoldLeftovers() (release func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.adopted++
-	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.adopted--
-		notify.Send(c.wake)
-	}
-}
-
-// Maintain makes the copies that Keep has asked for, and removes unused copies and leftovers, until ctx ends.
+// Maintain makes the copies that Keep has asked for, and discards unused copies and leftovers, until ctx ends.
 func (c *Copies) Maintain(ctx context.Context) {
-	hasLeftovers := true
+	c.takeLeftovers()
+	var again <-chan time.Time
+	notify.Send(c.wake)
 	for {
-		isComplete := c.makeWanted(ctx)
-		c.removeUnused(ctx)
-		hasLeftovers = hasLeftovers && c.sweep(ctx)
-
-		var again <-chan time.Time
-		if !isComplete {
-			again = time.After(retryEvery)
-		} else if hasLeftovers {
-			again = time.After(sweepEvery)
-		}
 		select {
 		case <-ctx.Done():
 			return
+		case <-c.ended:
+			c.retireChanged()
 		case <-c.wake:
+			again = c.tidy(ctx)
 		case <-again:
+			again = c.tidy(ctx)
 		}
 	}
 }
 
-// sweep removes the leftovers that nothing uses, and reports whether others remain.
-func (c *Copies) sweep(ctx context.Context) (remain bool) {
+// tidy makes and discards copies. It returns a channel that says when to try the remaining work, or nil if none remains.
+func (c *Copies) tidy(ctx context.Context) <-chan time.Time {
+	isComplete := c.makeWanted(ctx)
+	c.removeUnused(ctx)
+	hasLeftovers := c.sweep(ctx)
+	hasKept := c.reviewKept(ctx)
+	switch {
+	case !isComplete, hasKept:
+		return time.After(retryEvery)
+	case hasLeftovers:
+		return time.After(sweepEvery)
+	}
+	return nil
+}
+
+// retireChanged retires the copies in which the last run has left foreign files.
+func (c *Copies) retireChanged() {
 	c.mu.Lock()
-	isHeld := c.adopted > 0
+	ended := slices.Collect(maps.Keys(c.uncompared))
 	c.mu.Unlock()
-	return isHeld || removeLeftovers(ctx, c.parents)
+
+	for _, used := range ended {
+		if used.foreignFiles() != nil {
+			c.retire(used)
+		}
+		c.mu.Lock()
+		delete(c.uncompared, used)
+		c.mu.Unlock()
+	}
 }
 
 // makeWanted makes the missing copies, and reports whether all wanted copies exist afterwards.
@@ -280,7 +321,7 @@ func (c *Copies) makeWanted(ctx context.Context) (isComplete bool) {
 	return isComplete
 }
 
-// removeUnused removes unused copies until ctx ends.
+// removeUnused discards unused copies until ctx ends.
 func (c *Copies) removeUnused(ctx context.Context) {
 	c.mu.Lock()
 	unused := slices.DeleteFunc(slices.Collect(maps.Keys(c.users)), func(made *Copy) bool { return !c.isUnused(made) })
@@ -292,7 +333,8 @@ func (c *Copies) removeUnused(ctx context.Context) {
 		}
 		c.disk.Lock()
 		if c.forget(made) {
-			made.remove()
+			made.withdraw()
+			c.discard(&made.gate)
 		}
 		c.disk.Unlock()
 	}
@@ -306,14 +348,15 @@ func (c *Copies) forget(made *Copy) bool {
 		return false
 	}
 	delete(c.users, made)
+	delete(c.uncompared, made)
 	if c.current[made.key] == made {
 		delete(c.current, made.key)
 	}
 	return true
 }
 
-// Close removes copies for at most closeLimit. It keeps the copies of runs that outlive this agent. The next agent treats all
-// remaining copies as leftovers.
+// Close removes copies for at most closeLimit. It leaves the Kept copies, and the copies of runs that outlive this agent. The
+// next agent treats all remaining copies as leftovers. Maintain must have returned.
 func (c *Copies) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)
 	defer cancel()
@@ -324,6 +367,10 @@ func (c *Copies) Close() {
 	for _, a := range c.areas {
 		a.close()
 	}
+	for _, left := range c.leftovers {
+		left.close()
+	}
 	clear(c.areas)
+	c.leftovers = nil
 	c.closed = true
 }

@@ -21,7 +21,7 @@ func publicDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/tmp", "jobfiles") //nolint:usetesting // The parents of t.TempDir are private.
 	require.NoError(t, err)
-	t.Cleanup(func() { removeTree(dir) })
+	t.Cleanup(func() { assert.NoError(t, errors.Join(setDirModes(dir, 0o700), os.RemoveAll(dir))) })
 	require.NoError(t, os.Chmod(dir, 0o755))
 	return dir
 }
@@ -66,7 +66,7 @@ func content(path string) string {
 
 // overwrite changes a read-only file in place, as a privileged job can.
 func overwrite(path string) error {
-	return errors.Join(os.Chmod(path, 0o600), writeFile(path, []byte("changed")))
+	return errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, []byte("changed"), 0o600), os.Chmod(path, readOnly))
 }
 
 func exists(path string) bool {
@@ -103,7 +103,7 @@ func TestCopyStaysUntilItsRunEnds(t *testing.T) {
 
 	maintain(t, c)
 	release()
-	testutil.Await(t, "the old copy is removed", func() bool { return !exists(old.gate) })
+	testutil.Await(t, "the old copy is removed", func() bool { return !exists(old.path) })
 	assert.Equal(t, "new", content(current.Path("team/run.sh")), "script of the present job")
 }
 
@@ -121,7 +121,7 @@ func TestDamagedCopyIsReplaced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCopies(t, publicDir(t))
 			first, _ := acquire(t, c, need("one"))
-			require.NoError(t, setDirModes(first.gate, 0o700))
+			require.NoError(t, setDirModes(first.path, 0o700))
 			require.NoError(t, damage(first))
 			second, _ := acquire(t, c, need("one"))
 			assert.NotEqual(t, first.Dir(), second.Dir(), "directory of the next run")
@@ -170,7 +170,9 @@ func TestRemovalDoesNotDelayAStop(t *testing.T) {
 	c.Close()
 	require.NoDirExists(t, unused.Dir(), "unused copy after Close")
 
-	removeLeftovers(ended, parents)
+	next := newCopies(t, parents...)
+	next.takeLeftovers()
+	next.sweep(ended)
 	require.DirExists(t, left.Dir(), "leftover after the end of the context")
 }
 
@@ -178,7 +180,9 @@ func TestLeftoverStaysWhileItIsUsed(t *testing.T) {
 	parents := []string{publicDir(t)}
 	earlier := NewCopies(parents)
 	left, _ := acquire(t, earlier, need("one"))
-	removeLeftovers(t.Context(), parents)
+	next := newCopies(t, parents...)
+	next.takeLeftovers()
+	next.sweep(t.Context())
 	require.DirExists(t, left.Dir(), "copy of an agent that is alive")
 
 	job := exec.Command("sh", "-c", "echo; read line")
@@ -191,12 +195,14 @@ func TestLeftoverStaysWhileItIsUsed(t *testing.T) {
 	_, err = output.Read(make([]byte, 1))
 	require.NoError(t, err)
 	earlier.Close()
-	assert.True(t, removeLeftovers(t.Context(), parents), "a leftover should remain")
+	next.takeLeftovers()
+	assert.True(t, next.sweep(t.Context()), "a leftover should remain")
+	_, err = openLocked(left.area.path)
+	require.ErrorIs(t, err, syscall.EWOULDBLOCK, "the next agent should hold the lock, which keeps systemd-tmpfiles out")
 	require.DirExists(t, left.Dir(), "copy of a run that has outlived its agent")
 	input.Close()
 	require.Error(t, job.Wait(), "the job ends with its input")
 
-	next := newCopies(t, parents...)
 	release := next.HoldLeftovers()
 	assert.True(t, next.sweep(t.Context()), "a held leftover should remain")
 	require.DirExists(t, left.Dir(), "copy of an adopted run")
@@ -235,7 +241,7 @@ func TestOnlyTheJobsAccountCanReadItsCopy(t *testing.T) {
 	n.UID = user
 	made, _ := acquire(t, newCopies(t, publicDir(t)), n)
 	succeeds := func(uid uint32, line string) bool {
-		cmd := exec.Command("sh", "-c", line, made.Path("team/run.sh"), made.gate)
+		cmd := exec.Command("sh", "-c", line, made.Path("team/run.sh"), made.path)
 		cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: group}}
 		return cmd.Run() == nil
 	}

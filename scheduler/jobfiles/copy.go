@@ -1,28 +1,33 @@
 package jobfiles
 
 import (
+	"errors"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strconv"
+	"time"
 )
 
 // readOnly is the mode of all files and directories behind a gate. Git and ConfigMaps often lose the execute permission,
 // so every file gets it.
 const readOnly = 0o555
 
+// filesDir is the directory behind a gate.
+const filesDir = "files"
+
 // Copy is a Set on the disk.
 type Copy struct {
+	gate
 	key   key
-	area  *area
-	gate  string // the directory that only the job's account can enter
 	dir   string // Set.Dir
 	files []placedFile
 }
 
 // Path returns the absolute path of a file in the copy. name is a File.Name.
 func (c *Copy) Path(name string) string {
-	return filepath.Join(c.gate, "files", filepath.FromSlash(name))
+	return filepath.Join(c.path, filesDir, filepath.FromSlash(name))
 }
 
 // Dir returns the absolute path of Set.Dir in the copy.
@@ -42,14 +47,12 @@ func (c *Copy) isIntact() bool {
 	return true
 }
 
-func (c *Copy) remove() {
+// withdraw keeps later copies from linking to the files of this one.
+func (c *Copy) withdraw() {
 	for _, f := range c.files {
 		if c.area.newest[f.version].path == f.path {
 			delete(c.area.newest, f.version)
 		}
-	}
-	if c.area.isInPlace() {
-		removeTree(c.gate)
 	}
 }
 
@@ -62,16 +65,16 @@ type placedFile struct {
 
 func (f placedFile) isUnchanged() bool {
 	info, err := os.Lstat(f.path)
-	return err == nil && os.SameFile(info, f.info) &&
-		info.Mode() == f.info.Mode() && info.Size() == f.info.Size() && info.ModTime().Equal(f.info.ModTime())
+	return err == nil && os.SameFile(info, f.info) && info.Mode() == f.info.Mode() && stampOf(info) == stampOf(f.info)
 }
 
 // write makes a copy in the area.
 func (a *area) write(n Need) (*Copy, error) {
 	a.copies++
-	c := &Copy{key: n.key(), area: a, gate: filepath.Join(a.path, strconv.Itoa(a.copies)), dir: n.Set.Dir}
+	c := &Copy{area: a, path: filepath.Join(a.path, strconv.Itoa(a.copies)), Jobs: n.Jobs, key: n.key(), dir: n.Set.Dir}
 	if err := c.fill(n); err != nil {
-		c.remove()
+		c.withdraw()
+		c.discard()
 		return nil, err
 	}
 	return c, nil
@@ -79,18 +82,24 @@ func (a *area) write(n Need) (*Copy, error) {
 
 // fill writes the files. The job's account can enter the gate only after all files are there.
 func (c *Copy) fill(n Need) error {
-	if err := os.Mkdir(c.gate, 0o700); err != nil {
+	if err := os.Mkdir(c.path, 0o700); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(c.Dir(), 0o700); err != nil {
 		return err
 	}
+	stamps := make(map[string]stamp)
 	for _, f := range n.files() {
 		placed, err := c.area.place(f, c.Path(f.Name))
 		if err != nil {
 			return err
 		}
 		c.files = append(c.files, placed)
+		stamps[path.Join(filesDir, f.Name)] = stampOf(placed.info)
+	}
+	c.Files = stamps
+	if err := c.saveInventory(); err != nil {
+		return err
 	}
 	if err := setDirModes(c.Path("."), readOnly); err != nil {
 		return err
@@ -98,7 +107,7 @@ func (c *Copy) fill(n Need) error {
 	if n.UID == os.Geteuid() {
 		return nil
 	}
-	return admit(c.gate, n.UID)
+	return admit(c.path, n.UID)
 }
 
 // fileVersion identifies the files that can be hard links to each other. They must have the same name, because a
@@ -125,9 +134,19 @@ func (a *area) place(f *File, path string) (placed placedFile, err error) {
 	return placed, err
 }
 
+// writeFile creates a file of a copy. It sets the mode first, because isOwn recognises the files of an unfinished copy by it.
 func writeFile(path string, content []byte) error {
-	if err := os.WriteFile(path, content, 0o600); err != nil {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
 		return err
 	}
-	return os.Chmod(path, readOnly) //nolint:gosec // The gate keeps other accounts out.
+	err = f.Chmod(readOnly)
+	if err == nil {
+		_, err = f.Write(content)
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	// File times are coarse. Without an earlier time, a write by a job that starts at once might not change the stamp.
+	return os.Chtimes(path, time.Time{}, time.Now().Add(-time.Minute))
 }

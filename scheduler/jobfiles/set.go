@@ -10,7 +10,11 @@
 // the gate belong to the agent's account and are readable by all, so the copies for different accounts can share them by
 // hard links.
 //
-// An area without a lock is a leftover of an earlier agent. It is removed when the runs of that agent have ended.
+// An area without a lock is a leftover of an earlier agent. The next agent locks it, and removes it when the runs of the
+// earlier agent have ended.
+//
+// A read-only mode does not stop root, so a job may save its work in its copy. The agent therefore deletes only the files
+// that it has written itself, which it lists in an inventory beside each gate. A copy with any other file is [Kept].
 package jobfiles
 
 import (

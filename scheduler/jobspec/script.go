@@ -65,7 +65,7 @@ func (j *Job) ScriptPrograms() []string {
 
 // FilesNeeded names the copy of the files that a run gets on this machine. Files must not be nil.
 func (j *Job) FilesNeeded() jobfiles.Need {
-	need := jobfiles.Need{Set: j.Files, UID: os.Geteuid()}
+	need := jobfiles.Need{Set: j.Files, UID: os.Geteuid(), Jobs: []string{j.Name}}
 	if j.Script != nil {
 		need.Generated = j.Script.Rewritten
 	}
