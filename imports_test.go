@@ -60,7 +60,7 @@ var mayImport = map[string][]string{
 	"agent/readiness":   {"election", "scheduler", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
-	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/timing", "internal/pki"},
+	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/lists", "internal/notify", "internal/retry", "internal/timing", "internal/pki"},
 	"agent/confine":     {"agent/audit/...", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster", "api", "core/...", "election", "gossip", "scheduler/...", "store", "internal/lists", "internal/wallclock", "internal/clip"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"internal/jobset", "agent/apply", "agent/config", "agent/roster", "api", "election", "scheduler/...", "internal/lists", "internal/clip"},

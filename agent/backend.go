@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/scheduler"
@@ -94,7 +95,7 @@ func samePeers(before, next *config.Cluster) bool {
 
 // jobSet holds the jobs and their fingerprint, for the backend.
 type jobSet struct {
-	id   string
+	ids  election.JobSet
 	jobs []*jobspec.Job
 
 	appliedID string // see config.Config
@@ -104,11 +105,11 @@ type jobSet struct {
 }
 
 func jobSetOf(cfg *config.Config) jobSet {
-	return jobSet{id: cfg.JobSetID, jobs: cfg.Jobs, appliedID: cfg.AppliedID, empty: !cfg.HasSharedJobs(), sendsProblems: cfg.OnProblem != nil}
+	return jobSet{ids: cfg.JobSet(), jobs: cfg.Jobs, appliedID: cfg.AppliedID, empty: !cfg.HasSharedJobs(), sendsProblems: cfg.OnProblem != nil}
 }
 
 func (s jobSet) forGossip() gossip.JobSet {
-	return gossip.JobSet{ID: s.id, AppliedID: s.appliedID, Empty: s.empty}
+	return gossip.JobSet{JobSet: s.ids, AppliedID: s.appliedID, Empty: s.empty}
 }
 
 // backendPlan describes a backend to run.

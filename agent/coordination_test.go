@@ -36,7 +36,7 @@ func (b *scriptedBackend) Start(context.Context) error {
 func (b *scriptedBackend) Stop(context.Context) error   { b.stopped = true; return nil }
 func (b *scriptedBackend) Resign(context.Context) error { b.resigned = true; return nil }
 func (b *scriptedBackend) View() *election.View {
-	return election.NewView(election.State{NodeName: "n", JobSetID: b.set.id})
+	return election.NewView(election.State{NodeName: "n", JobSetID: b.set.ids.ID})
 }
 func (b *scriptedBackend) Adopt(next *backendPlan, set jobSet) {
 	b.mu.Lock()
@@ -86,7 +86,7 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 			}
 			good.Adopt(new(backendPlan), set)
 			return good, nil
-		}}, jobSet{id: "v1:x"})
+		}}, jobSet{ids: election.JobSet{ID: "v1:x"}})
 		c.Start()
 		defer func() { _ = c.Stop(context.Background()) }()
 
@@ -125,7 +125,7 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 				return b, nil
 			}}
 		}
-		c.Apply(t.Context(), plan("a", 1), jobSet{id: "one"})
+		c.Apply(t.Context(), plan("a", 1), jobSet{ids: election.JobSet{ID: "one"}})
 		if err := c.Check(plan("b", 1)); err != nil {
 			t.Errorf("nothing runs that could be lost: %v", err)
 		}
@@ -136,10 +136,10 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 		if err := c.Check(next); err != nil {
 			t.Errorf("a section that the backend can adopt: %v", err)
 		}
-		c.Apply(t.Context(), next, jobSet{id: "two"})
+		c.Apply(t.Context(), next, jobSet{ids: election.JobSet{ID: "two"}})
 		synctest.Wait()
 		require.Len(t, built, 1, "backends after a change that the backend can adopt")
-		require.Equal(t, "two", built[0].set.id, "adopted job set")
+		require.Equal(t, "two", built[0].set.ids.ID, "adopted job set")
 		require.Same(t, next.cluster, built[0].cluster, "adopted cluster section")
 		require.False(t, built[0].stopped, "the backend should keep running")
 		if err := c.Check(plan("b", 2)); err == nil || err.Error() != "not in place of a" {
@@ -148,12 +148,12 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 		if err := c.Check(nil); err != nil {
 			t.Errorf("no section: %v", err)
 		}
-		c.Apply(t.Context(), plan("b", 2), jobSet{id: "three"})
+		c.Apply(t.Context(), plan("b", 2), jobSet{ids: election.JobSet{ID: "three"}})
 		synctest.Wait()
 		require.Len(t, built, 2, "backends after a change that needs a new backend")
 		require.True(t, built[0].stopped, "the old backend should be stopped")
-		require.Equal(t, "three", built[1].set.id, "job set of the new backend")
-		c.Apply(t.Context(), nil, jobSet{id: "four"})
+		require.Equal(t, "three", built[1].set.ids.ID, "job set of the new backend")
+		c.Apply(t.Context(), nil, jobSet{ids: election.JobSet{ID: "four"}})
 		synctest.Wait()
 		if !built[1].stopped || c.View() != nil {
 			t.Error("a removed section leaves its backend running")

@@ -142,7 +142,8 @@ func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 
 func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set jobSet, replica *gossip.Replica) (backend, error) {
 	g := b.gossipConfig(cluster)
-	g.JobSetID, g.Voter, g.Replica, g.Pinned = set.id, &b.membership.voting.voter, replica, pinned
+	g.JobSetID, g.PortableID = set.ids.ID, set.ids.PortableID
+	g.Voter, g.Replica, g.Pinned = &b.membership.voting.voter, replica, pinned
 	replicaID, _ := b.history.ReplicaID()
 	g.Holder = scheduler.HolderOf(replicaID)
 	jobs := &summarizer{config: b.config.Load, status: b.jobStatus}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -285,12 +286,11 @@ func TestDifferences(t *testing.T) {
 
 func TestDifferencesNameTheEnvFile(t *testing.T) {
 	t.Parallel()
-	const jobs = "jobs: [{name: migrate, schedule: manual, command: x, env_file: app.env}]"
 	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
-	for i, variables := range []string{"A=1\n", "A=1\nB=2\n"} {
-		agents[i].write("app.env", variables)
-		agents[i].write("jobs.yaml", jobs)
+	for i, variables := range []string{"{A: 1}", "{A: 1, B: 2}"} {
+		agents[i].write("app.env", "C=3\n")
+		agents[i].write("jobs.yaml", "jobs: [{name: migrate, schedule: manual, command: x, env_file: app.env, environment: "+variables+"}]")
 		require.NoError(t, agents[i].Reload(t.Context()))
 	}
 	var changed api.ChangedJob
@@ -305,6 +305,25 @@ func TestDifferencesNameTheEnvFile(t *testing.T) {
 	})
 	assert.Equal(t, []string{"environment"}, changed.Keys, "keys that differ")
 	assert.Equal(t, "app.env", changed.EnvFile, "file of the job")
+}
+
+func TestNodesWithDifferentEnvFilesAgree(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 3, scopeJobs, "")
+	awaitLeader(t, agents)
+	for i, variables := range []string{"A=1\n", "A=1\nB=2\n", "export C=3\n"} {
+		agents[i].write("app.env", variables)
+		agents[i].write("jobs.yaml", "jobs: [{name: migrate, schedule: manual, command: x, env_file: app.env}]")
+		require.NoError(t, agents[i].Reload(t.Context()))
+	}
+	for _, a := range agents {
+		testutil.Await(t, "all nodes agree on the new jobs", func() bool {
+			cluster, err := a.client.Cluster(t.Context())
+			require.NoError(t, err)
+			differs := func(p api.Peer) bool { return string(p.JobSetID) != a.config.Load().JobSetID }
+			return cluster.Quorate && !slices.ContainsFunc(cluster.Peers, differs)
+		})
+	}
 }
 
 // The history keeps only the last lines of a run, but every node must be able to quote the exception.

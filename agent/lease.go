@@ -101,7 +101,7 @@ func (a *Agent) firstContact() error {
 
 // leaseJobs returns what a lease backend needs to know about the jobs.
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
-	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags, Placed: set.sendsProblems}
+	jobs := lease.JobSet{JobSet: set.ids, Tags: cluster.Tags, Placed: set.sendsProblems}
 	for _, job := range set.jobs {
 		needsCertainNodes := len(job.Nodes) > 0 || job.ClusterPolicy == election.EveryNode
 		usesFollowers := job.Spreads(true) || job.RetriesElsewhere()

@@ -126,7 +126,7 @@ func (m *membership) configure(cfg *config.Config, node string) {
 	m.roster.Configure(roster.Options{
 		Node:         node,
 		Address:      cfg.Cluster.Gossip.Advertise,
-		JobSet:       cfg.JobSetID,
+		JobSet:       cfg.JobSet(),
 		Distribution: string(cfg.Cluster.Distribution),
 		AsWorker:     cfg.Role.Worker,
 		Confined:     cfg.Cluster.Gossip.Confined,

@@ -196,7 +196,7 @@ func (s *nodeSetup) checkToken(token *roster.Token) error {
 
 // printRole says which jobs a new member gets, and what it still lacks.
 func (s *nodeSetup) printRole(ctx context.Context, c *command, admitted *roster.Admission) {
-	differs := admitted.JobSet != s.cfg.JobSetID
+	differs := !admitted.JobSet.Matches(s.cfg.JobSet())
 	workerAgrees := !differs || s.applies || !s.cfg.HasSharedJobs()
 	switch {
 	case admitted.IsConfined() && workerAgrees:

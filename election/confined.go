@@ -120,5 +120,6 @@ func (p *Peer) addTestimony(voter *Peer, m Member) {
 	if p.Status != StatusAgreed {
 		p.Status = voter.Status // The worker has the same jobs as this voter.
 		p.JobSetID = voter.JobSetID
+		p.PortableID = voter.PortableID
 	}
 }

@@ -49,9 +49,10 @@ type Ballot struct {
 	Size     int      `json:"size"`            // the claimant's View.ClaimSize
 	Probe    bool     `json:"probe,omitempty"` // it asks what the voter would answer; nothing is recorded
 	Jobs     []string `json:"jobs"`
-	// AppliedID is sent by a worker. A voter with the same AppliedID treats the ballot's JobSetID as equal to
-	// its own.
-	AppliedID string `json:"applied_id,omitempty"`
+	// A voter with the same PortableID or AppliedID treats the ballot's JobSetID as equal to its own. Only a worker
+	// sends AppliedID.
+	PortableID string `json:"portable_id,omitempty"`
+	AppliedID  string `json:"applied_id,omitempty"`
 }
 
 // Vote answers an instance's ballot and records the votes that it grants. The argument v is the voter's view.

@@ -57,11 +57,12 @@ type Member struct {
 type Peer struct {
 	Host           string // as configured, host:port
 	Status         Status
-	NodeName       string   // "" until first contact
-	InstanceID     string   // 32 hex digits; kept when an exchange fails
-	Holder         uint64   // kept when an exchange fails; see State.Holder
-	Tags           []string // kept when an exchange fails
-	JobSetID       string
+	NodeName       string    // "" until first contact
+	InstanceID     string    // 32 hex digits; kept when an exchange fails
+	Holder         uint64    // kept when an exchange fails; see State.Holder
+	Tags           []string  // kept when an exchange fails
+	JobSetID       string    // see JobSet.Translate
+	PortableID     string    // see JobSet
 	MismatchStreak int       // consecutive scheduled rounds with a different job-set id
 	LastSeen       time.Time // zero until first contact
 	LastError      string    // "" after a success
@@ -144,6 +145,7 @@ type Report struct {
 	NodeName       string
 	InstanceID     string
 	JobSetID       string
+	PortableID     string
 	Size           int
 	Policy         Distribution
 	ElectLeader    *bool
@@ -191,6 +193,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Tags:                r.own().Tags,
 		Holder:              r.own().Holder,
 		JobSetID:            r.JobSetID,
+		PortableID:          r.PortableID,
 		MismatchStreak:      streak,
 		LastSeen:            o.At,
 		Other:               row.Other || status != StatusSelf,

@@ -27,9 +27,10 @@ func (x *ballots) poll(ctx context.Context, jobs []string, probe bool) []electio
 	defer cancel()
 	v := x.table.view()
 	voters := x.sessions()
-	b := election.Ballot{JobSetID: v.JobSetID(), Size: v.ClaimSize(), Probe: probe, Jobs: jobs}
+	own := x.table.jobSet()
+	b := election.Ballot{JobSetID: own.ID, PortableID: own.PortableID, Size: v.ClaimSize(), Probe: probe, Jobs: jobs}
 	if v.Worker() {
-		b.AppliedID = x.table.appliedID()
+		b.AppliedID = own.AppliedID
 	}
 	results := make(chan []election.Answer, len(voters))
 	for _, s := range voters {
@@ -86,12 +87,16 @@ func (x *ballots) answer(instance string, b *election.Ballot) *response {
 	if b == nil || len(b.Jobs) > maxBallot || slices.ContainsFunc(b.Jobs, func(job string) bool { return !election.Printable(job, maxJobLen) }) {
 		return &response{Error: "malformed request for votes"}
 	}
-	b.JobSetID = x.table.translate(b.JobSetID, b.AppliedID)
 	return &response{Votes: x.vote(instance, *b)}
 }
 
 func (x *ballots) vote(instance string, b election.Ballot) (answers []election.Answer) {
 	v, exchanged := x.table.view(), x.table.exchangedWith()
+	own, theirs := x.table.jobSet(), JobSet{ID: b.JobSetID, PortableID: b.PortableID, AppliedID: b.AppliedID}
+	b.JobSetID = "" // This refuses the ballot.
+	if own.matches(theirs) {
+		b.JobSetID = own.RebootKey()
+	}
 	x.record(func(o *election.OneShots) { answers = o.Vote(v, exchanged, instance, b) })
 	return answers
 }

@@ -45,19 +45,19 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) (verdict
 // RebootRan reports whether the job's @reboot one-shot is known to have run under the
 // current job-set id. A grant to this process alone does not count: it has yet to run.
 func (m *Manager) RebootRan(job string) bool {
-	_, here := m.ranHere.Load(oneShot{m.View().JobSetID(), job})
+	_, here := m.ranHere.Load(oneShot{m.table.jobSet().RebootKey(), job})
 	ran := m.ballots.voter.ran.Load()
 	_, known := slices.BinarySearch(ran.jobs, job)
 	return here || known && ran.holders[job] != m.cfg.InstanceID
 }
 
-// oneShot is an @reboot job under a job-set id.
-type oneShot struct{ jobSetID, job string }
+// oneShot is an @reboot job under an election.JobSet.RebootKey.
+type oneShot struct{ key, job string }
 
 // MarkRebootRan records that the job's @reboot one-shot runs, and returns when every
 // reachable peer knows, or ctx ends.
 func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
-	id := m.View().JobSetID()
+	id := m.table.jobSet().RebootKey()
 	m.ranHere.Store(oneShot{id, job}, struct{}{})
 	m.ballots.record(func(o *election.OneShots) { o.LearnRan(id, []string{job}, nil) })
 	return m.announcer.push(ctx)

@@ -85,6 +85,40 @@ func TestReboot(t *testing.T) {
 	testutil.Await(t, "the one-shot of the next job set is granted", func() bool { return claim(third).Outcome == election.Granted })
 }
 
+// An env_file belongs to its host, so its contents neither split the cluster nor repeat a one-shot.
+func TestNodesAgreeByThePortableID(t *testing.T) {
+	c := agreed(t, func(cfg *Config) { cfg.PortableID = "v1:portable" })
+	boot := []election.Firing{{Job: "boot"}}
+	require.Equal(t, election.Granted, c.nodes["a"].Claim(t.Context(), boot)[0].Outcome, "outcome of the first claim")
+	for host, n := range c.nodes {
+		n.SetJobSet(JobSet{ID: "v1:of-" + host, PortableID: "v1:portable"})
+	}
+	for host, n := range c.nodes {
+		testutil.Await(t, host+" has translated the IDs of its peers", func() bool {
+			return !slices.ContainsFunc(n.View().Peers(), func(p election.Peer) bool { return p.JobSetID != "v1:of-"+host })
+		})
+	}
+	c.settled(3, "a", "a", "b", "c")
+
+	b := c.nodes["b"]
+	assert.Equal(t, election.Denied, b.Claim(t.Context(), boot)[0].Outcome, "outcome of the second claim")
+	testutil.Await(t, "a different one-shot is granted", func() bool {
+		return b.Claim(t.Context(), []election.Firing{{Job: "other"}})[0].Outcome == election.Granted
+	})
+}
+
+// A node of version 0.12 sends no portable ID.
+func TestNodeWithoutAPortableIDAgreesByItsID(t *testing.T) {
+	c := agreed(t)
+	a, b := c.nodes["a"], c.nodes["b"]
+	boot := []election.Firing{{Job: "boot"}}
+	a.SetJobSet(JobSet{ID: "v1:same", PortableID: "v1:portable"})
+	testutil.Await(t, "b has heard of the upgrade", func() bool { return b.row("a").PortableID != "" })
+	c.settled(3, "a", "a", "b", "c")
+	require.Equal(t, election.Granted, b.Claim(t.Context(), boot)[0].Outcome, "outcome of the old node's claim")
+	testutil.Await(t, "the new node knows that it ran", func() bool { return a.RebootRan("boot") })
+}
+
 // No node grants a one-shot before it has synced with a quorum, and an early attempt leaves no vote.
 func TestRebootTooEarly(t *testing.T) {
 	c := newTestCluster(t)

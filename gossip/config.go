@@ -61,8 +61,8 @@ type Config struct {
 	ElectLeader  bool
 	Distribution election.Distribution
 
-	// JobSetID is the fingerprint of this node's jobs. SetJobSet replaces it.
-	JobSetID string
+	// JobSetID and PortableID are the fingerprints of this node's jobs; see election.JobSet. SetJobSet replaces them.
+	JobSetID, PortableID string
 
 	// Summaries returns the state of this node's jobs for the fleet view. If nil, none are sent. Data over the
 	// limits is truncated. It is called from many goroutines and must return quickly.

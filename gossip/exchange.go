@@ -86,11 +86,16 @@ func (l *link) tryExchange() error {
 // writeRow compares the known state with this node's jobs, and records the result.
 func (l *link) writeRow() {
 	known := l.known
+	r := &known.report
+	own, theirs := l.m.table.jobSet(), JobSet{ID: r.JobSetID, PortableID: r.PortableID}
 	if l.m.isWorker(l.name) || l.m.isWorker(l.m.cfg.NodeName) {
-		known.report.JobSetID = l.m.table.translate(known.report.JobSetID, known.appliedID)
+		theirs.AppliedID = known.appliedID
 	}
-	if r := &known.report; len(r.RanRebootJobs) > 0 {
-		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
+	if own.matches(theirs) {
+		r.JobSetID = own.ID
+		if len(r.RanRebootJobs) > 0 {
+			l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(own.RebootKey(), r.RanRebootJobs, r.RebootHolders) })
+		}
 	}
 	l.m.table.succeed(l.row, l.session.instance, known, l.round != nil)
 }

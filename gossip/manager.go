@@ -91,7 +91,9 @@ func New(cfg Config) (*Manager, error) {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
 	voter := cmp.Or(cfg.Voter, new(Voter))
-	voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
+	voter.change(func(o *election.OneShots) {
+		o.SetJobSet(election.JobSet{ID: cfg.JobSetID, PortableID: cfg.PortableID}.RebootKey())
+	})
 	m.table = newTable(&cfg, voter.ran.Load)
 	m.registry = &registry{meter: m.meter, creds: m.creds, verifyNames: cfg.VerifyPeerNames, log: m.log, sessionsOf: make(map[string][]*session)}
 	m.SetPeers(cfg.Peers, cfg.Pinned)
@@ -258,11 +260,12 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
 // SetJobSet replaces the job set, as a reload does, and notifies the peers.
 func (m *Manager) SetJobSet(set JobSet) {
-	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(set.ID) })
+	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(set.RebootKey()) })
 	var before JobSet
 	m.table.update(func(s *ownState) {
-		before = JobSet{s.JobSetID, s.appliedID, s.NoSharedJobs}
+		before = s.jobSet()
 		s.JobSetID = set.ID
+		s.portableID = set.PortableID
 		s.appliedID = set.AppliedID
 		s.NoSharedJobs = set.Empty
 	})

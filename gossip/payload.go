@@ -39,7 +39,8 @@ type wireState struct {
 	// RebootHolders maps a one-shot to the instance that holds it.
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
-	AppliedID     string            `json:"applied_id,omitempty"` // see JobSet
+	PortableID    string            `json:"portable_id,omitempty"` // see JobSet
+	AppliedID     string            `json:"applied_id,omitempty"`  // see JobSet
 	Lacks         election.Lacks    `json:"lacks,omitempty"`
 
 	Version            uint64                    `json:"version"`
@@ -181,6 +182,7 @@ func (w *receivedState) decode(data []byte) (state, error) {
 		NodeName:       text(w.NodeName, maxNameLen),
 		InstanceID:     text(w.InstanceID, maxNameLen),
 		JobSetID:       text(trimJobSetPrefix(w.JobSetID), maxNameLen),
+		PortableID:     text(w.PortableID, maxNameLen),
 		ElectLeader:    optional[bool](w.ElectLeader),
 		Members:        validMembers(w.Members),
 		MutualAgreeing: validNames(w.MutualAgreeing, maxSetLen, maxNameLen),

@@ -37,6 +37,7 @@ type table struct {
 type ownState struct {
 	election.State
 	driftAfter int
+	portableID string                    // see JobSet
 	appliedID  string                    // see JobSet
 	indirect   []election.IndirectWorker // the confined workers, if this node is an ordinary worker
 }
@@ -62,7 +63,7 @@ type row struct {
 func newTable(c *Config, ran func() *oneShots) *table {
 	return &table{
 		ran: ran,
-		own: ownState{driftAfter: c.DriftAfter, State: election.State{
+		own: ownState{driftAfter: c.DriftAfter, portableID: c.PortableID, State: election.State{
 			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Holder: uint64(c.Holder), Tags: c.Tags, JobSetID: c.JobSetID,
 			ElectLeader: c.ElectLeader, Distribution: c.Distribution, Confined: c.confined(),
 		}},
@@ -132,7 +133,9 @@ func (t *table) compute() {
 	r := v.Report(ran.jobs)
 	r.RebootHolders = ran.holders
 	w := wireReport(r)
-	w.Version, w.AppliedID = t.version, t.own.appliedID
+	w.Version = t.version
+	w.PortableID = t.own.portableID
+	w.AppliedID = t.own.appliedID
 	if t.version == 0 || !reflect.DeepEqual(w, *t.report()) {
 		t.version++
 		w.Version = t.version

@@ -3,6 +3,7 @@ package gossip
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -11,9 +12,9 @@ var reservedKeys = []string{store.SettingKey(store.RosterSetting), store.Setting
 
 // JobSet describes the jobs that a node shares with the others.
 type JobSet struct {
-	ID string
+	election.JobSet
 	// AppliedID is a fingerprint that ignores the variables of applied jobs, or "" if no jobs are applied. A worker
-	// agrees with a peer that has the same AppliedID, even if their IDs differ.
+	// agrees with a peer that has the same AppliedID, even if that peer is too old to send a PortableID.
 	AppliedID string
 	// Empty is set if the node has no shared jobs.
 	Empty bool
@@ -56,21 +57,20 @@ func (m *Manager) pingedPeers(host string) int {
 	return len(v.Voters())
 }
 
-// appliedID returns JobSet.AppliedID of this node.
-func (t *table) appliedID() string {
+// jobSet returns this node's job set.
+func (t *table) jobSet() JobSet {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.own.appliedID
+	return t.own.jobSet()
 }
 
-// translate returns this node's job-set ID if appliedID matches this node's JobSet.AppliedID, and id otherwise.
-func (t *table) translate(id, appliedID string) string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if appliedID != "" && appliedID == t.own.appliedID {
-		return t.own.JobSetID
-	}
-	return id
+func (s *ownState) jobSet() JobSet {
+	return JobSet{ID: s.JobSetID, PortableID: s.portableID, AppliedID: s.appliedID, Empty: s.NoSharedJobs}
+}
+
+// matches reports whether a peer has the same jobs. The peer's AppliedID must be "" unless one of the two is a worker.
+func (s JobSet) matches(peer JobSet) bool {
+	return s.Matches(peer.JobSet) || s.AppliedID != "" && s.AppliedID == peer.AppliedID
 }
 
 // lacksSharedJobs reports whether this node or the peer is a worker without shared jobs, in which case their job sets

@@ -116,7 +116,7 @@ func (m *Manager) readPeerClocks(heard map[core.Holder]string, now time.Duration
 			continue
 		}
 		offset := time.UnixMilli(b.Time).Add(-b.at).Sub(p.clock.origin)
-		hasSameJobs := b.JobSetID == m.jobs.ID
+		hasSameJobs := m.jobs.Matches(b.jobSet())
 		if agrees(offset) {
 			peers.agreeing++
 		} else if hasSameJobs {

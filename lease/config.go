@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-metrics"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 )
 
 // Config describes one node that coordinates through a store.
@@ -42,7 +43,7 @@ type Config struct {
 
 // JobSet contains the settings that a reload can change.
 type JobSet struct {
-	ID     string   // the fingerprint of this node's jobs
+	election.JobSet
 	Tags   []string // this node's tags
 	Placed bool     // a job runs on selected nodes or on every node, so this node must write periodic heartbeats
 }

@@ -30,7 +30,7 @@ type heartbeat struct {
 // held.
 func (h *heartbeat) current() beat {
 	m := h.m
-	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
+	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID, Portable: m.jobs.PortableID,
 		Phase: m.phase, Regular: m.jobs.Placed, Count: h.sent.Count}
 	b.AsksTime = m.presence.clock.asks
 	b.WrongClock = m.presence.clock.wrong

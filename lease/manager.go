@@ -105,7 +105,7 @@ func New(cfg Config) (*Manager, error) {
 		released: make(chan struct{}), jobs: cfg.JobSet,
 	}
 	m.oneShots = oneShots{m: m, claims: newCoalescer(m.claim), claimed: map[string]bool{}}
-	m.recorder = m.newRecorder(cfg.JobSet.ID)
+	m.recorder = m.newRecorder(cfg.JobSet.rebootKeys())
 	m.heartbeat = heartbeat{m: m, outdated: make(chan struct{}, 1)}
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, restartStateWatch: func() {}}
 	m.presence = presence{
@@ -197,8 +197,8 @@ func (m *Manager) HasReachedStore() bool {
 func (m *Manager) SetJobSet(jobs JobSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.jobs.ID != jobs.ID {
-		m.recorder = m.newRecorder(jobs.ID)
+	if m.jobs.JobSet != jobs.JobSet {
+		m.recorder = m.newRecorder(jobs.rebootKeys())
 		m.reread()
 	}
 	m.jobs = jobs

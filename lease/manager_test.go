@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -227,6 +228,30 @@ func TestOneShotsRunOncePerJobSet(t *testing.T) {
 		}
 		b.stop(t)
 	})
+}
+
+// Version 0.12 knows only the ID, and an edit of an env_file keeps only the portable ID.
+func TestOneShotIsRecordedUnderBothIDs(t *testing.T) {
+	both, edited, old := JobSet{ID: "v1:a", PortableID: "v1:p"}, JobSet{ID: "v1:b", PortableID: "v1:p"}, JobSet{ID: "v1:a"}
+	for name, sets := range map[string][2]JobSet{"upgrade": {old, both}, "downgrade": {both, old}, "edit": {both, edited}} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, world *memory) {
+				a, b := join(t, world, 0), join(t, world, 1)
+				a.SetJobSet(sets[0])
+				b.SetJobSet(sets[1])
+				pass(3 * time.Second)
+				assert.Empty(t, b.View().Lease().Differing, "nodes with different jobs")
+				boot := []election.Firing{{Job: "boot"}}
+				require.Equal(t, election.Granted, a.Claim(t.Context(), boot)[0].Outcome, "outcome of the first claim")
+				require.NoError(t, a.MarkRebootRan(t.Context(), "warm"))
+				a.stop(t)
+				pass(2 * simTTL)
+				assert.True(t, b.RebootRan("warm"), "the next leader should know what has run")
+				assert.Equal(t, election.Denied, b.Claim(t.Context(), boot)[0].Outcome, "outcome of the second claim")
+				b.stop(t)
+			})
+		})
+	}
 }
 
 // A lost response must not mark a one-shot as run.

@@ -24,7 +24,8 @@ type beat struct {
 	Instance string      `json:"instance"`
 	Tags     []string    `json:"tags,omitempty"`
 	JobSetID string      `json:"jobs"`
-	Hold     string      `json:"hold,omitempty"` // Record.HoldID, if the process holds the lease
+	Portable string      `json:"portable,omitempty"` // see election.JobSet
+	Hold     string      `json:"hold,omitempty"`     // Record.HoldID, if the process holds the lease
 	Phase    phase       `json:"phase,omitempty"`
 	Removed  bool        `json:"removed,omitempty"` // see Manager.Remove
 	Regular  bool        `json:"regular,omitempty"` // the process writes heartbeats even while it is idle
@@ -34,6 +35,10 @@ type beat struct {
 	Time       int64 `json:"time,omitempty"`
 	AsksTime   bool  `json:"asks_time,omitempty"`   // the other nodes should write heartbeats
 	WrongClock bool  `json:"wrong_clock,omitempty"` // the node leaves the lease to others because of its clock
+}
+
+func (b beat) jobSet() election.JobSet {
+	return election.JobSet{ID: b.JobSetID, PortableID: b.Portable}
 }
 
 // beatKey returns the key of a node's heartbeat. If the name is too long, the key contains its hash, and hashed is
@@ -205,7 +210,7 @@ func (m *Manager) listCandidates(l *election.Lease, heard map[core.Holder]string
 		case b.Removed:
 			l.Removed = append(l.Removed, node)
 		case !leaderIsKnown, !isActive: // The node is not listed.
-		case b.JobSetID != beats[leader].JobSetID:
+		case !b.jobSet().Matches(beats[leader].jobSet()):
 			l.Differing = append(l.Differing, node)
 		default:
 			wrongClock := b.WrongClock || (node == me && l.WrongClock)

@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxRanSets is how many job sets a RanRecord remembers. A cluster in the middle of a
-// change has two.
+// maxRanSets is how many job-set IDs a RanRecord remembers. A cluster in the middle of a change has two job sets, each
+// with up to two IDs.
 const maxRanSets = 4
 
 // RanRecord stores which @reboot jobs have run, by job-set ID, least recently changed first. It is

@@ -38,18 +38,40 @@ func (o *oneShots) Claim(ctx context.Context, firings []election.Firing) []elect
 	return verdicts
 }
 
-// claim sends one request if this process leads.
+// rebootKeys returns the IDs under which the @reboot jobs are recorded. Version 0.12 knows only the last one.
+func (s JobSet) rebootKeys() []string { return slices.Compact([]string{s.RebootKey(), s.ID}) }
+
+// claim grants the jobs that have not run under any of the rebootKeys.
 func (o *oneShots) claim(ctx context.Context, jobs []string) (verdicts []election.Verdict) {
+	o.m.mu.Lock()
+	defer o.m.mu.Unlock()
+	keys := o.m.jobs.rebootKeys()
+	verdicts = o.claimUnder(ctx, keys[0], jobs)
+	for _, key := range keys[1:] {
+		for i, v := range o.claimUnder(ctx, key, jobs) {
+			if verdicts[i].Outcome == election.Granted {
+				verdicts[i] = v
+			}
+		}
+	}
+	for i, job := range jobs {
+		if verdicts[i].Outcome != election.Pending {
+			delete(o.claimed, job)
+		}
+	}
+	return verdicts
+}
+
+// claimUnder sends one request if this process leads. The Manager's mu is held.
+func (o *oneShots) claimUnder(ctx context.Context, jobSetID string, jobs []string) (verdicts []election.Verdict) {
 	m := o.m
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	switch {
 	case !m.leads(m.clock()):
 		return pending(len(jobs), CodeNotHolder, "this node does not hold the lease")
 	case m.hold.Token == 0:
 		return pending(len(jobs), CodeNoToken, "cannot claim firings: the store provides no increasing fencing token")
 	}
-	hold, jobSetID := *m.hold, m.jobs.ID
+	hold := *m.hold
 	for _, job := range jobs {
 		o.claimed[job] = true
 	}
@@ -67,7 +89,6 @@ func (o *oneShots) claim(ctx context.Context, jobs []string) (verdicts []electio
 	}
 	var granted []string
 	for i, job := range jobs {
-		delete(o.claimed, job)
 		if verdicts[i].Outcome == election.Granted {
 			granted = append(granted, job)
 			verdicts[i].Token = hold.Token
@@ -90,11 +111,12 @@ func (o *oneShots) RebootRan(job string) bool {
 	m := o.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	instance, ran := m.snapshot.Ran.Jobs(m.jobs.ID)[job]
-	// If the response to this process's own claim was lost, the job has not run yet and is
-	// claimed again.
-	claimIsUnconfirmed := instance == m.cfg.Identity.InstanceID && o.claimed[job]
-	return ran && !claimIsUnconfirmed
+	return slices.ContainsFunc(m.jobs.rebootKeys(), func(key string) bool {
+		instance, ran := m.snapshot.Ran.Jobs(key)[job]
+		// If the response to this process's own claim was lost, the job has not run yet and is claimed again.
+		claimIsUnconfirmed := instance == m.cfg.Identity.InstanceID && o.claimed[job]
+		return ran && !claimIsUnconfirmed
+	})
 }
 
 // MarkRebootRan records that the one-shot runs now.
@@ -112,15 +134,21 @@ func (o *oneShots) MarkRebootRan(ctx context.Context, job string) error {
 	return nil
 }
 
-func (o *oneShots) newRecorder(jobSetID string) *coalescer[string, error] {
-	m := o.m
+func (o *oneShots) newRecorder(keys []string) *coalescer[string, error] {
 	return newCoalescer(func(ctx context.Context, jobs []string) []error {
-		err := m.store.MarkRan(ctx, jobSetID, jobs...)
-		if err == nil {
-			m.mu.Lock()
-			m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, m.cfg.Identity.InstanceID, jobs...)
-			m.mu.Unlock()
-		}
-		return slices.Repeat([]error{err}, len(jobs))
+		return slices.Repeat([]error{o.markRan(ctx, keys, jobs)}, len(jobs))
 	})
+}
+
+func (o *oneShots) markRan(ctx context.Context, keys, jobs []string) error {
+	m := o.m
+	for _, key := range keys {
+		if err := m.store.MarkRan(ctx, key, jobs...); err != nil {
+			return err
+		}
+		m.mu.Lock()
+		m.snapshot.Ran = m.snapshot.Ran.Add(key, m.cfg.Identity.InstanceID, jobs...)
+		m.mu.Unlock()
+	}
+	return nil
 }

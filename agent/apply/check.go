@@ -130,12 +130,12 @@ func (n *Node) check(v version, archive []byte, from string) Reply {
 		}
 		return r
 	}
-	r.JobSetID = cfg.JobSetID
+	r.JobSetID, r.PortableID = cfg.JobSetID, cfg.PortableID
 	if len(cfg.Jobs) <= maxSums && !cfg.Role.Worker { // Only the jobs of voters are compared.
 		r.Sums = config.Sums(cfg.Jobs)
 	}
 	if !v.DryRun {
-		n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
+		n.window.open(time.Now(), n.cfg.Current().JobSet(), cfg.JobSet())
 		n.spawn(func() { n.resolveUncommitted(v) })
 	}
 	return r

@@ -166,9 +166,9 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed, archiveSize int) 
 		}
 		nodes[i] = r.ofNode(peers[i].Name)
 		bothLoaded := r.JobSetID != "" && own.JobSetID != ""
-		if bothLoaded && r.JobSetID != own.JobSetID {
+		if bothLoaded && !r.jobSet().Matches(own.jobSet()) {
 			nodes[i].Error = "it would have a different job set than node " + peers[0].Name + differing(own.Sums, r.Sums) +
-				": compare the hosts' own jobs, the names in env_file, and the local time zones"
+				": compare the hosts' own jobs, and the local time zones"
 		}
 	}
 	return nodes

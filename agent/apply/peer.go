@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 const (
@@ -45,15 +46,20 @@ type Reply struct {
 	Disabled       bool `json:"disabled,omitempty"`        // the node has no apply section
 	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
 
-	Pending  bool           `json:"pending,omitempty"`  // the check is not finished: ask again
-	Fetching bool           `json:"fetching,omitempty"` // with Pending: the node is still downloading the archive
-	JobSetID string         `json:"job_set_id,omitempty"`
-	Sums     config.JobSums `json:"sums,omitempty"` // absent if there are too many
-	Errors   []api.Problem  `json:"errors,omitempty"`
-	Warnings []api.Problem  `json:"warnings,omitempty"`
+	Pending    bool           `json:"pending,omitempty"`  // the check is not finished: ask again
+	Fetching   bool           `json:"fetching,omitempty"` // with Pending: the node is still downloading the archive
+	JobSetID   string         `json:"job_set_id,omitempty"`
+	PortableID string         `json:"portable_id,omitempty"` // see election.JobSet
+	Sums       config.JobSums `json:"sums,omitempty"`        // absent if there are too many
+	Errors     []api.Problem  `json:"errors,omitempty"`
+	Warnings   []api.Problem  `json:"warnings,omitempty"`
 
 	Bundle *api.Bundle `json:"bundle,omitempty"`
 	Chunk  []byte      `json:"chunk,omitempty"` // shorter than chunkSize at the end
+}
+
+func (r *Reply) jobSet() election.JobSet {
+	return election.JobSet{ID: r.JobSetID, PortableID: r.PortableID}
 }
 
 // Answer handles a request from another node, within a few seconds.

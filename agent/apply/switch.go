@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // How long the old and the new job set are treated as equal: after a check that no commit follows, and after a commit.
@@ -22,7 +23,7 @@ const (
 // agent.
 type window struct {
 	mu    sync.Mutex
-	sets  []string // job-set IDs
+	sets  []election.JobSet
 	until time.Time
 	// before is the last view with a quorum before the window, or nil. It shows the job sets of indirect workers, which
 	// are unknown while the voters disagree with those workers.
@@ -32,13 +33,13 @@ type window struct {
 }
 
 // open adds job sets to the window, or begins a new window if the previous window has ended.
-func (w *window) open(now time.Time, sets ...string) {
+func (w *window) open(now time.Time, sets ...election.JobSet) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if now.After(w.until) {
 		w.sets = nil
 	}
-	w.sets = slices.Compact(slices.Sorted(slices.Values(append(sets, w.sets...))))
+	w.sets = lists.Distinct(append(sets, w.sets...))
 	w.until = now.Add(windowAfterCheck)
 	w.real = nil
 }
@@ -64,7 +65,7 @@ func (w *window) view(now time.Time, v *election.View) *election.View {
 		}
 		return v
 	}
-	if v == nil || !slices.Contains(w.sets, v.JobSetID()) {
+	if v == nil || !slices.ContainsFunc(w.sets, election.JobSet{ID: v.JobSetID()}.Matches) {
 		return v
 	}
 	if v != w.real {
@@ -74,16 +75,16 @@ func (w *window) view(now time.Time, v *election.View) *election.View {
 	return w.joined
 }
 
-// joined returns a copy of v in which all nodes whose job-set ID is in sets agree with each other. An indirect worker also
-// counts if it had such an ID in the earlier view, which may be nil. Otherwise each confined worker would find no other worker
+// joined returns a copy of v in which all nodes whose job set is in sets agree with each other. An indirect worker also
+// counts if it had such a job set in the earlier view, which may be nil. Otherwise each confined worker would find no other worker
 // with its jobs during the switch, and all of them would try to take over at once.
-func joined(v, earlier *election.View, sets []string) *election.View {
+func joined(v, earlier *election.View, sets []election.JobSet) *election.View {
 	s := v.State()
 	s.Peers = slices.Clone(s.Peers)
 	alike := map[string]bool{s.InstanceID: true}
 	if earlier != nil {
 		for _, p := range earlier.Peers() {
-			if p.Indirect && slices.Contains(sets, p.JobSetID) {
+			if p.Indirect && slices.ContainsFunc(sets, p.JobSet().Matches) {
 				alike[p.InstanceID] = true
 			}
 		}
@@ -91,7 +92,7 @@ func joined(v, earlier *election.View, sets []string) *election.View {
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		differs := p.Status == election.StatusSyncing || p.Status == election.StatusDrifted
-		if (differs || p.Status == election.StatusAgreed) && slices.Contains(sets, p.JobSetID) {
+		if (differs || p.Status == election.StatusAgreed) && slices.ContainsFunc(sets, p.JobSet().Matches) {
 			p.Status, p.JobSetID = election.StatusAgreed, s.JobSetID
 		}
 		if p.Status == election.StatusAgreed {

@@ -49,7 +49,7 @@ func TestWindowKeepsTheOwners(t *testing.T) {
 			want := viewsOf(alike, d)
 			for i, v := range viewsOf(mixed, d) {
 				var w window
-				w.open(now, "v1:old", "v1:new")
+				w.open(now, election.JobSet{ID: "v1:old"}, election.JobSet{ID: "v1:new"})
 				for _, policy := range []election.Policy{election.Leader, election.PreferLeader} {
 					if got, want := election.Decide(policy, true, w.view(now, v), "job"), election.Decide(policy, true, want[i], "job"); got != want && mixed[i] != "" {
 						t.Fatalf("%q, %s, %s on node %d: got %+v, want %+v", mixed, d, policy, i, got, want)
@@ -64,13 +64,23 @@ func TestDifferentJobsAgreeOnlyDuringTheSwitch(t *testing.T) {
 	t.Parallel()
 	now, v := time.Now(), viewsOf([]string{"v1:old", "v1:new", "v1:other"}, election.SingleLeader)[0]
 	var w window
-	w.open(now, "v1:old", "v1:new")
+	w.open(now, election.JobSet{ID: "v1:old"}, election.JobSet{ID: "v1:new"})
 	if got := w.view(now, v).MutualAgreeing(); len(got) != 1 || got[0] != "b" {
 		t.Errorf("it agrees with %q, want b only", got)
 	}
 	if w.close(now); w.view(now.Add(windowAfterCommit+time.Second), v) != v {
 		t.Error("a node that cannot switch never counts as drifted")
 	}
+}
+
+func TestNodeWithADifferentEnvFileAgreesDuringTheSwitch(t *testing.T) {
+	t.Parallel()
+	state := viewsOf([]string{"v1:new", "v1:old-of-b", "v1:other"}, election.SingleLeader)[0].State()
+	state.Peers[0].PortableID = "v1:old-portable"
+	now := time.Now()
+	var w window
+	w.open(now, election.JobSet{ID: "v1:old", PortableID: "v1:old-portable"}, election.JobSet{ID: "v1:new", PortableID: "v1:new-portable"})
+	assert.Equal(t, []string{"b"}, w.view(now, election.NewView(state)).MutualAgreeing(), "nodes that agree")
 }
 
 // viewOfLastWorker returns the view of the confined worker w2, which knows w1 only from the reports of the voter a.
@@ -113,7 +123,7 @@ func TestWindowKeepsAnIndirectOwner(t *testing.T) {
 		for _, v := range c.before {
 			w.view(now, v)
 		}
-		w.open(now, old, next)
+		w.open(now, election.JobSet{ID: old}, election.JobSet{ID: next})
 		assert.Equal(t, c.want, w.view(now, c.during).Among(election.Selector{"web"}).Leader(), "owner if %s", name)
 	}
 }

@@ -13,7 +13,7 @@ func TestSwitchDoesNotHoldUpJobs(t *testing.T) {
 			NodeName: "a", InstanceID: "ia", JobSetID: "v1:new", ConfiguredSize: 2,
 			Peers: []election.Peer{{Host: "b:1", NodeName: "b", InstanceID: "ib", JobSetID: "v1:old", Status: status}},
 		})
-		if joined(view, nil, []string{"v1:new", "v1:old"}).Predates("v1:new") {
+		if joined(view, nil, []election.JobSet{{ID: "v1:new"}, {ID: "v1:old"}}).Predates("v1:new") {
 			t.Errorf("jobs wait for a peer that is %s and has not switched yet", status)
 		}
 	}

@@ -15,8 +15,10 @@ type Config struct {
 	Jobs     []*jobspec.Job // in order of the files, includes first, then this machine's crontab entries; no element is nil
 	JobSetID string         // the fingerprint of Jobs; see jobSetID
 
+	// PortableID is JobSetID without the contents of any env_file; see election.JobSet.
+	PortableID string
 	// AppliedID is a fingerprint in which the applied version stands for the variables of its jobs, or "" without one.
-	// Workers agree by it, because they read other env_files than the voters.
+	// Workers agree by it with nodes of version 0.12, because they read other env_files than the voters.
 	AppliedID string
 	// Role is that for which the jobs were loaded; see Sources. Cluster.Tags include its tags.
 	Role Role

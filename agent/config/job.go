@@ -66,6 +66,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()
 	b.environment()
+	b.namesWithoutEnvFile()
 	b.parameters()
 	b.poll()
 	b.impliedDefaults()

@@ -40,6 +40,7 @@ type jobReader struct {
 	excepted       exceptions
 	envFiles       memo[string, envFile]
 	entries        [32]entry // of jobBuilder.all, reused for each job
+	lastNames      variableList
 	lastEnv        sharedEnv
 	lastRunAs      *Account        // consecutive jobs with the same account share it
 	checkedZone    bool            // see checkLocalZone

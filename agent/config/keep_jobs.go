@@ -8,6 +8,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out := *c
 	out.Jobs = old.Jobs
 	out.JobSetID = old.JobSetID
+	out.PortableID = old.PortableID
 	out.AppliedID = old.AppliedID
 	out.Role = old.Role
 	out.Confined = old.Confined

@@ -283,6 +283,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.lookups = l.host.lookups
 	cfg.JobSetID = jobSetID(cfg.Jobs)
+	cfg.PortableID = cfg.portableID()
 	cfg.AppliedID = cfg.appliedID()
 	if l.sources.Retain {
 		cfg.inputs = l.inputs

@@ -111,6 +111,7 @@ jobs:
 		OnMissed:    jobspec.MissedRunAll, MissedWithin: 25 * time.Minute, CatchupJitter: 20 * time.Second, OnlyIfLastSucceeded: true,
 		ExecutionTimeout: 250 * time.Millisecond, KillTimeout: 10 * time.Second,
 		FailsWhen: jobspec.FailsWhen{Always: true},
+		Implied:   jobspec.Implied{WithoutEnvFile: []jobspec.EnvVar{{Key: "A"}, {Key: "B"}, {Key: "C"}}},
 		Retry:     jobspec.Retry{Maximum: -1, MaximumDelay: time.Second, Multiplier: 2, Jitter: 0.5},
 	}
 	got := *cfg.Jobs[0]

@@ -118,6 +118,7 @@ var (
 		"listed_in":           allow,
 		"leave":               allow, // It removes the sender alone.
 		"job_set":             ignore,
+		"portable":            ignore,
 		"as_worker":           allow,
 		"join":                allow, // It repeats a join that was interrupted.
 		"body":                allowParts(section{}),
@@ -193,6 +194,7 @@ var (
 		"already_invalid": allow,
 		"pending":         allow,
 		"job_set_id":      allow,
+		"portable_id":     allow,
 		"errors":          allow,
 		"warnings":        allow,
 		"fetching":        allow, // It delays an apply only by a limited time.
@@ -220,6 +222,7 @@ var (
 		"NodeName":       allow, // Gossip compares it with the key.
 		"InstanceID":     allow, // Gossip compares it with the name.
 		"JobSetID":       allow,
+		"PortableID":     allow,
 		"Policy":         allow,
 		"ElectLeader":    allow,
 		"Stopping":       allow,

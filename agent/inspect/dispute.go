@@ -32,10 +32,12 @@ func (n Local) Dispute() *health.Dispute {
 	if !view.Worker() {
 		jobSets[view.NodeName()] = own
 	}
-	for _, p := range view.Voters() {
-		if p.Status.Fresh() && p.Status != election.StatusSelf {
-			jobSets[p.NodeName] = p.JobSetID
-		}
+	voters := slices.DeleteFunc(slices.Clone(view.Voters()), func(p election.Peer) bool {
+		return !p.Status.Fresh() || p.Status == election.StatusSelf
+	})
+	for _, p := range voters { // Voters with the same jobs have different IDs if their env_files differ.
+		first := slices.IndexFunc(voters, func(other election.Peer) bool { return other.JobSet().Matches(p.JobSet()) })
+		jobSets[p.NodeName] = voters[first].JobSetID
 	}
 	return health.DisputeAmong(own, jobSets, view.Size())
 }

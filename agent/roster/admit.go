@@ -95,7 +95,7 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 		return err
 	}
 	answer.Signers, _, _ = n.cfg.Signers() // the applicant notices if the file is missing
-	answer.JobSet = s.JobSet
+	answer.setJobSet(s.JobSet)
 	answer.Distribution = s.Distribution
 	answer.Roster = s.Roster
 	if m.Confined {

@@ -92,7 +92,7 @@ func (n *Node) advance(ctx context.Context) error {
 	step := func(r *Roster) error {
 		r.advance(s.Name, cluster.Store, func(m Member) bool {
 			c := n.contacts.get(m.Key)
-			hasSameJobs := !c.asWorker && c.jobSet == s.JobSet
+			hasSameJobs := !c.asWorker && s.JobSet.Matches(c.jobSet)
 			return c.synced && hasSameJobs && c.ahead.Abs() <= election.ClockSkew
 		}, n.cfg.Now())
 		return nil

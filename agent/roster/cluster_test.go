@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -83,7 +84,7 @@ func (f *testCluster) run(id *Identity) *Node {
 		},
 	})
 	address := id.Roster.byName(id.Name).Address
-	n.Configure(Options{Node: id.Name, Address: address, Confined: id.IsConfined(), JobSet: "jobs"})
+	n.Configure(Options{Node: id.Name, Address: address, Confined: id.IsConfined(), JobSet: election.JobSet{ID: "jobs"}})
 	f.nodes.Store(address, n)
 	n.Start()
 	f.t.Cleanup(func() { f.stop(n) })

@@ -59,7 +59,7 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 	n.absences.restart(from.Key) // "join -if-needed" has asked, and the agent may be about to start.
 	n.recordVersion(from.Key, request)
 	answer.Roster = s.Roster.extract(from.Key)
-	answer.JobSet = s.JobSet
+	answer.setJobSet(s.JobSet)
 	return nil
 }
 

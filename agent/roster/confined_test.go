@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -86,7 +87,7 @@ func TestNewJobsOfAConfinedWorkerNeedNoExchange(t *testing.T) {
 		w := f.run(f.add("w", Terms{}))
 		pass(time.Minute)
 		before := f.workerDials.Load()
-		w.Configure(Options{Node: "w", Confined: true, JobSet: "other jobs"})
+		w.Configure(Options{Node: "w", Confined: true, JobSet: election.JobSet{ID: "other jobs"}})
 		pass(time.Minute)
 		assert.Equal(t, before, f.workerDials.Load(), "connections that the worker has opened")
 

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
@@ -26,7 +27,7 @@ const (
 type result struct {
 	err      error
 	roster   *Roster // nil after an error, and before the first exchange
-	jobSet   string
+	jobSet   election.JobSet
 	ahead    time.Duration // see message
 	asWorker bool          // see message
 
@@ -185,7 +186,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 		r.synced = false
 		if err == nil {
 			r.roster = answer.Roster
-			r.jobSet = answer.JobSet
+			r.jobSet = answer.jobSet()
 			r.ahead = answer.ahead
 			r.pause = 0
 			r.asWorker = answer.AsWorker
@@ -235,7 +236,7 @@ func (n *Node) describe(m *message, to *Member) {
 		return
 	}
 	m.Roster = s.Roster
-	m.JobSet = s.JobSet
+	m.setJobSet(s.JobSet)
 	m.AsWorker = s.AsWorker
 	if s.duplicateAddress != "" {
 		m.Duplicate = s.Address
@@ -276,7 +277,7 @@ func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
 		if checkAddress(m.Duplicate) == nil {
 			r.duplicate = m.Duplicate
 			r.duplicateAt = time.Now()
-		} else if r.err != nil || r.jobSet != m.JobSet || r.asWorker != m.AsWorker {
+		} else if r.err != nil || r.jobSet != m.jobSet() || r.asWorker != m.AsWorker {
 			r.synced = false
 			r.next = time.Now().Add(min(time.Until(r.next), retryPause))
 			n.Changed()
@@ -288,7 +289,7 @@ func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
 // of the members that answer, by name.
 func (n *Node) pollMembers(ctx context.Context) (jobSets map[string]string) {
 	s := n.state.Load()
-	jobSets = map[string]string{s.Node: s.JobSet}
+	jobSets = map[string]string{s.Node: s.JobSet.ID}
 	if s.Identity == nil {
 		return jobSets
 	}
@@ -299,7 +300,7 @@ func (n *Node) pollMembers(ctx context.Context) (jobSets map[string]string) {
 		if m.Key != s.self && retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
 			mu.Lock()
 			defer mu.Unlock()
-			jobSets[m.Name] = n.contacts.get(m.Key).jobSet
+			jobSets[m.Name] = s.JobSet.Translate(n.contacts.get(m.Key).jobSet)
 		}
 	})
 	return jobSets

@@ -41,11 +41,11 @@ type Applicant struct {
 // Admission is the result of Join.
 type Admission struct {
 	*Identity
-	Member       Member   // the member that has admitted the node
-	JobSet       string   // of that member
-	Distribution string   // of the cluster
-	Unchecked    []string // the members that could not be asked to connect back
-	Signers      []byte   // the file that Token.Signers names
+	Member       Member          // the member that has admitted the node
+	JobSet       election.JobSet // of that member
+	Distribution string          // of the cluster
+	Unchecked    []string        // the members that could not be asked to connect back
+	Signers      []byte          // the file that Token.Signers names
 }
 
 // Resumes reports whether id is from an earlier Join with the token, or is the member that the token confirms. id may be nil.
@@ -150,7 +150,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	closePort() // a running agent binds the port as soon as it finds the roster
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
-	admission := &Admission{Identity: id, Member: *via, JobSet: answer.JobSet, Distribution: answer.Distribution, Unchecked: unchecked}
+	admission := &Admission{Identity: id, Member: *via, JobSet: answer.jobSet(), Distribution: answer.Distribution, Unchecked: unchecked}
 	if file := signers.Load(); file != nil {
 		admission.Signers = *file
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -63,7 +64,7 @@ func newNamedFounder(t *testing.T, name string) *founder {
 		Answer:  func(_ string, body json.RawMessage) (json.RawMessage, error) { return body, nil },
 		Signers: noSigners,
 	})
-	f.Configure(Options{Node: name, Address: port.Addr().String(), JobSet: "jobs"})
+	f.Configure(Options{Node: name, Address: port.Addr().String(), JobSet: election.JobSet{ID: "jobs"}})
 	var served sync.WaitGroup
 	served.Go(func() {
 		for {

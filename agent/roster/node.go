@@ -73,7 +73,7 @@ type Options struct {
 	Node         string // its name
 	Address      string // cluster.advertise; "" if the agent has none
 	Confined     bool   // cluster.confined
-	JobSet       string
+	JobSet       election.JobSet
 	Distribution string
 	// AsWorker says that the jobs were loaded for a worker, so the node cannot run every job that may be assigned to a
 	// voter.

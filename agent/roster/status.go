@@ -62,7 +62,7 @@ func (n *Node) Status() (out Status) {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
 	}
 	results := make(map[Key]result, len(s.Roster.Members))
-	jobSet := ""
+	var jobSet election.JobSet
 	for _, m := range s.Roster.Members {
 		r := n.contacts.get(m.Key)
 		if time.Since(r.duplicateAt) < duplicateKept {
@@ -76,7 +76,7 @@ func (n *Node) Status() (out Status) {
 		}
 		results[m.Key] = r
 		isRespondingVoter := m.Vote && r.roster != nil
-		if isRespondingVoter && (jobSet == "" || m.Key == s.self) {
+		if isRespondingVoter && (jobSet.ID == "" || m.Key == s.self) {
 			jobSet = r.jobSet
 		}
 	}
@@ -97,7 +97,7 @@ func (n *Node) Status() (out Status) {
 		if connected[m.Name] && (m.Confined || s.Confined) { // These members exchange no roster when their jobs change.
 			status.JobSet = cluster.JobSet(m.Name)
 		} else if r.roster != nil {
-			status.JobSet = r.jobSet
+			status.JobSet = s.JobSet.Translate(r.jobSet)
 		}
 		missingFromStore := store.Version > 0 && !slices.Contains(store.Nodes, m.Name)
 		if m.Vote && status.Note == "" && missingFromStore {
@@ -111,9 +111,9 @@ func (n *Node) Status() (out Status) {
 	return out
 }
 
-// note explains the status of a member, or returns "" if there is nothing to explain. jobSet is the job-set ID of the
-// voters, or "" if no voter responds.
-func (s *state) note(m Member, r result, jobSet string) string {
+// note explains the status of a member, or returns "" if there is nothing to explain. jobSet is that of the voters, and
+// is zero if no voter responds.
+func (s *state) note(m Member, r result, jobSet election.JobSet) string {
 	switch {
 	case m.Leaving && m.Worker:
 		return "is giving up its vote, to become a worker"
@@ -127,11 +127,11 @@ func (s *state) note(m Member, r result, jobSet string) string {
 		return ""
 	case r.roster == nil:
 		return "has not answered yet"
-	case jobSet == "":
+	case jobSet.ID == "":
 		return "cannot reach any voter"
 	case r.asWorker:
 		return "gets no vote until it can load all jobs that a voter needs: run yacron2 reload on that node to see the errors"
-	case r.jobSet != jobSet:
+	case !r.jobSet.Matches(jobSet):
 		return "gets no vote until it has the jobs of the cluster"
 	case r.ahead.Abs() > election.ClockSkew:
 		return "gets no vote until its clock is synchronized"

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -44,6 +45,7 @@ type message struct {
 
 	Roster   *Roster           `json:"roster,omitempty"`
 	JobSet   string            `json:"job_set,omitempty"`
+	Portable string            `json:"portable,omitempty"` // see election.JobSet
 	Settings map[string][]byte `json:"settings,omitempty"` // from a node with a vote to one without
 	Body     json.RawMessage   `json:"body,omitempty"`     // see Node.Ask
 
@@ -245,3 +247,9 @@ func serverConfig(own tls.Certificate, admits func(*x509.Certificate) error) *tl
 		VerifyConnection: func(s tls.ConnectionState) error { return admits(s.PeerCertificates[0]) },
 	}
 }
+
+func (m *message) jobSet() election.JobSet {
+	return election.JobSet{ID: m.JobSet, PortableID: m.Portable}
+}
+
+func (m *message) setJobSet(set election.JobSet) { m.JobSet, m.Portable = set.ID, set.PortableID }

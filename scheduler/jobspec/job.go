@@ -166,6 +166,8 @@ type Implied struct {
 	WrittenNames []string
 	// WrittenArgv is Command.Argv before the variable of forEach was substituted. It is nil without forEach.
 	WrittenArgv []string
+	// WithoutEnvFile has the names of the variables in the key environment. It is nil unless the job has an env_file.
+	WithoutEnvFile []EnvVar
 	// WrittenLabels also has the labels that null removes, with that word as their text. It is nil if there are none.
 	WrittenLabels map[string]string
 }
