@@ -95,8 +95,7 @@ func (c *coder) times(times ...*Time) {
 }
 
 // token reads or writes a fencing token. A token derived from a firing time is stored relative to the previous
-// timestamp. A lease token is far smaller and is stored unchanged, so that its bytes are the same in all
-// states.
+// timestamp. A lease token, as in the states of versions before 0.13, is far smaller and is stored unchanged.
 func (c *coder) token(t *uint64) {
 	base := uint64(c.lastTime) * 1000 //nolint:gosec // it may wrap, in both directions alike
 	derived := *t > base/2

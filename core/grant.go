@@ -122,15 +122,11 @@ func (c *candidate) supersedeOlderRetries() bool {
 	return c.state.Rounds.endOtherRetries(c.round, c.work, Superseded)
 }
 
-// nextToken implements "the fencing token never falls from one run of a job to the next". This holds only
-// within one backend, because lease tokens are far smaller than tokens derived from the time.
+// nextToken implements "the fencing token increases with each run of a job".
 func (p *planner) nextToken(r *Round, w *Work) uint64 {
-	if p.in.LeaseToken != 0 {
-		return max(p.state.Token, p.in.LeaseToken)
-	}
 	afterLostWrites := max(r.earliestGrant(w), p.lostUpTo())
 	released := p.in.Facts[w.Job].releaseOf(p.chain.run(r, w), p.in.Agent.Holder).Token
-	return max(p.state.Token+1, released+1, lowestTokenAt(min(afterLostWrites, p.in.Now)))
+	return max(p.state.Token+1, released+1, lowestTokenAt(min(afterLostWrites, p.in.Now)), p.in.LeaseToken)
 }
 
 // lowestTokenAt derives a minimum token from the time, so that tokens keep increasing after a state is lost.

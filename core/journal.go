@@ -11,7 +11,7 @@ type Holder uint64
 type Entry struct {
 	Run
 	RequestedAt Time     `json:"Asked"` // See Work.RequestedAt.
-	Token       uint64   // The fencing token never decreases within a chain.
+	Token       uint64   // The fencing token increases within a chain.
 	Uses        []string // The run holds a slot in each of these limits.
 	Result      Result   // Result is 0 while the run's process may exist.
 	EndedAt     Time

@@ -364,3 +364,18 @@ func TestReturningJobRecordsAssignedFiringWithoutRun(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenIncreasesUnderOneLease(t *testing.T) {
+	chain := &Chain{Key: "j", Jobs: []*Job{{ID: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	for name, lease := range map[string]uint64{"a small index": 7, "an index beyond the time": 1 << 60} {
+		t.Run(name, func(t *testing.T) {
+			in := owner(hour)
+			in.LeaseToken = lease
+			in.Requests = []Request{{ID: 2, Action: StartJob, Job: "j"}, {ID: 3, Action: StartJob, Job: "j"}}
+			starts := Plan(chain, State{}, in).Starts
+			require.Len(t, starts, 2, "starts")
+			assert.GreaterOrEqual(t, starts[0].Token, lease, "first token")
+			assert.Greater(t, starts[1].Token, starts[0].Token, "second token")
+		})
+	}
+}

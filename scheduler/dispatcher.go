@@ -189,7 +189,6 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.mu.Lock()
 	d.stores.coordinator = c
-	d.stores.leaseToken = 0 // Tokens from different stores are unrelated.
 	d.mu.Unlock()
 	if c != nil {
 		c.Watch(watcher{d.stores, d.runs, c})

@@ -51,7 +51,7 @@ func TestTokenDoesNotFallInANewState(t *testing.T) {
 		h.lasts("j", time.Minute)
 		wait(time.Minute)
 		must(t, h.StartJob(t.Context(), "j"))
-		if running := h.history.Running("j"); len(running) != 1 || running[0].Token != 7 {
+		if running := h.history.Running("j"); len(running) != 1 || running[0].Token <= 7 {
 			t.Errorf("running: %+v", running)
 		}
 	})

@@ -46,9 +46,6 @@ type stores struct {
 	lastUpdate uint64          // lastUpdate is the number of the newest update.
 
 	stateErrors map[string]error // stateErrors is indexed by key; see setStateError.
-	// leaseToken is the highest fencing token in the shared states. A node that does not hold the lease uses
-	// this token for the runs that it starts.
-	leaseToken uint64
 }
 
 var (
@@ -151,8 +148,7 @@ func (s *stores) updateShared(keys []string) {
 				if calls > len(keys) && !l.Lease().Leading { // Another node has written first, so the store works.
 					s.waiting = time.Now()
 				}
-				s.leaseToken = max(s.leaseToken, read.Token, 1)
-				read.Token = cmp.Or(read.Token, s.leaseToken)
+				read.Token = max(read.Token, 1) // A node that does not hold the lease has no token; see core.Input.LeaseToken.
 			}
 			return s.change(key, read)
 		})

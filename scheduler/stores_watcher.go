@@ -35,7 +35,6 @@ func (w watcher) Observe(key string, value []byte) {
 		}
 		state, err := w.loop.Decode(key, value)
 		w.setStateError(key, err)
-		w.leaseToken = max(w.leaseToken, state.Token)
 		w.observed(key, &state)
 		w.mu.announce() // GiveUp may be waiting.
 	})

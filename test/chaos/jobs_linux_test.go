@@ -174,7 +174,8 @@ const (
 func (j job) command() string {
 	script := j.prologue + "set +e\n" + `cd "$` + dirVariable + `"
 f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
-echo "start $YACRON2_RUN_ID $(date +%s%N) ` + j.Name + ` $f $a $` + nodeVariable + `" >>` + journalFile + `
+echo "start $YACRON2_RUN_ID $(date +%s%N) ` + j.Name + ` $f $a $` + nodeVariable + `
+token $YACRON2_RUN_ID ${YACRON2_FENCING_TOKEN:-0}" >>` + journalFile + `
 { read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null
 [ "$f" = - ] || { s=${f##*:}; s=$((1${s%Z} - 100)); }
 code=$((` + cmp.Or(j.fails, "0") + `))
@@ -299,6 +300,10 @@ func readJournal(path string) ([]judge.Run, error) {
 		if _, err := fmt.Sscanf(line, "end %s %d %d\n", &r.ID, &at, &r.Exit); err == nil {
 			started := &runs[index[r.ID]]
 			started.End, started.Exit = time.Unix(0, at).UTC(), r.Exit
+			continue
+		}
+		if _, err := fmt.Sscanf(line, "token %s %d\n", &r.ID, &r.Token); err == nil {
+			runs[index[r.ID]].Token = r.Token
 			continue
 		}
 		if _, err := fmt.Sscanf(line, "got %s %s %s\n", &r.ID, &source, &value); err == nil {

@@ -15,7 +15,7 @@ import (
 const executionsFile = "executions"
 
 // hasScript reports whether the jobs are applied, and all agents know the key script.
-func (s setup) hasScript() bool { return s.apply && !s.upgrade }
+func (s setup) hasScript() bool { return s.apply && !s.Upgrades }
 
 // scriptedJob returns a job whose runs last longer than the pause between two applies.
 func scriptedJob() job {

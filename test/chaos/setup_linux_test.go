@@ -26,7 +26,6 @@ type setup struct {
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
 	bystanders   bool // some confined workers are not on the voters' shortlists
-	upgrade      bool // its nodes begin on the previous version
 	packets      bool // its nodes are in network namespaces, where packets are dropped; it needs root
 	soak         bool // one cluster runs many jobs for the whole time, and its resource usage must not grow
 }
@@ -89,7 +88,7 @@ func parseSetup(name string) (setup, error) {
 		case option == "burst":
 			s.burst = true
 		case option == "upgrade":
-			s.upgrade = true
+			s.Upgrades = true
 		case option == "packets" && s.gossip():
 			s.packets = true
 			s.Failover = 12 * time.Second // TCP retransmits later and later
@@ -108,10 +107,10 @@ func parseSetup(name string) (setup, error) {
 	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {
 		return s, fmt.Errorf("setup %q: +workers and +confined do not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}
-	if s.clock && (s.upgrade || s.Joins || s.hasDisks()) {
+	if s.clock && (s.Upgrades || s.Joins || s.hasDisks()) {
 		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined, +disk, +full and +tiny", name)
 	}
-	if s.upgrade && (s.hasDisks() || s.Deploys) {
+	if s.Upgrades && (s.hasDisks() || s.Deploys) {
 		return s, fmt.Errorf("setup %q: +upgrade does not fit +disk, +full, +tiny or +deploy", name)
 	}
 	if s.apply && s.wipe {
@@ -143,7 +142,7 @@ func (s setup) hasWorkers() bool { return s.Workers != nil || s.Confined != nil 
 // binary returns the path of the agent with which the nodes begin.
 func (s setup) binary(t *testing.T) string {
 	switch {
-	case s.upgrade:
+	case s.Upgrades:
 		return testcluster.PreviousBinary(t)
 	case s.clock:
 		return shiftedBinary(t)

@@ -12,7 +12,7 @@ import (
 // upgrades returns a restart of each node with the current version. They divide the time of the bursts evenly, so that each
 // mix of versions gets its share of the other faults.
 func (p planner) upgrades(phases []phase) []step {
-	if !p.setup.upgrade {
+	if !p.setup.Upgrades {
 		return nil
 	}
 	bursts := burstsOf(phases)

@@ -80,6 +80,8 @@ type Setup struct {
 	Confined []string
 	// Pipeline is set if the nodes have AwaitJob and its steps.
 	Pipeline bool
+	// Upgrades is set if the nodes begin on the previous version.
+	Upgrades bool `json:",omitempty"`
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
 	// NoReserve is set if the disks are too small for the space that the write-ahead log reserves.
@@ -164,6 +166,7 @@ type Run struct {
 	Attempt       int
 	Start, End    time.Time // End is zero if it still runs or was killed
 	Exit          int
+	Token         uint64 `json:",omitempty"` // the fencing token; 0 if the run has none
 	// Received holds the values of a step of the pipeline, by the job that has written them.
 	Received map[string]string `json:",omitempty"`
 }

@@ -88,6 +88,7 @@ var rules = []rule{
 	{"retry-stays", Safety, false, retryStays},
 	{"attempts-overlap", Safety, false, attemptsOverlap},
 	{"displaced-firing", Safety, false, displacedFiring},
+	{"stale-token", Safety, false, staleToken},
 
 	{UnrecordedFiring, Safety, true, unrecordedFiring},
 	{NotRun, Progress, true, notRun},

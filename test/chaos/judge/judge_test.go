@@ -237,6 +237,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"lost-in-wait", func(w *world) { w.leftAlone(55).fault(Stop, 63, 64, "a") }},
 		{"unused-grant", func(w *world) { w.strandGrant() }},
 		{"displaced-firing", func(w *world) { w.refill(60, 60, 60.5, Terminated) }},
+		{"stale-token", func(w *world) { w.fenced(7, 7, 9) }},
 		{"retried-loss-sent", func(w *world) { w.sentLoss("a") }},
 		{"unreported-long-run", func(w *world) { w.longRun() }},
 		{"ran-twice", func(w *world) { w.withoutReserve().run("tick", "a", 60, 1, 71, 0); w.Jobs[0].Policy = EveryNode }},
