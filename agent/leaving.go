@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"strings"
 
@@ -44,6 +43,7 @@ type leftover struct {
 	dataDir string
 	name    string // of this node in that list
 	holds   bool   // the agent does not run the cluster's jobs
+	refusal error  // why the list cannot be read; nil if it lists other members
 }
 
 // findLeftover looks for a leftover member list in the data directory, and also returns this node's stored
@@ -52,7 +52,10 @@ func findLeftover(cfg *config.Config, dataDir string) (leftover, *roster.Identit
 	if cfg.Cluster != nil || dataDir == "" {
 		return leftover{}, nil
 	}
-	id, _ := roster.Load(dataDir) // without a readable key, no member can be asked
+	id, err := roster.Find(dataDir)
+	if err != nil { // Without the key, no member can be asked.
+		return leftover{dataDir: dataDir, holds: true, refusal: err}, nil
+	}
 	if !id.HasOtherMembers() {
 		return leftover{}, nil
 	}
@@ -87,13 +90,14 @@ func (l leftover) review(ctx context.Context, opts Options) leftover {
 	if !l.exists() {
 		return l
 	}
-	id, err := roster.Load(l.dataDir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	id, err := roster.Find(l.dataDir)
+	if err != nil {
 		return l
 	}
 	if !id.HasOtherMembers() {
 		return leftover{}
 	}
+	l.name, l.refusal = id.Name, nil
 	return l.after(id, id.AskVoters(ctx, opts.rosterDialer()))
 }
 
@@ -121,7 +125,15 @@ func (l leftover) restrict(cfg *config.Config, seen *watch.Stamps) *config.Confi
 		return cfg
 	}
 	seen.Add(l.path())
-	return cfg.WithClusterJobsHeld(l.path(), "the cluster section is gone, but "+l.path()+" lists other members")
+	return cfg.WithClusterJobsHeld(l.path(), "the cluster section is gone, but "+l.path()+" "+l.finding())
+}
+
+// finding says what the file shows.
+func (l leftover) finding() string {
+	if l.refusal != nil {
+		return "may list other members (" + l.refusal.Error() + ")"
+	}
+	return "lists other members"
 }
 
 // diagnostics describes the leftover member list and how to resolve it. Pass the configuration from before the
@@ -134,9 +146,12 @@ func (l leftover) diagnostics(cfg *config.Config) config.Diagnostics {
 		Severity: config.Note,
 		File:     l.path(),
 		Key:      "cluster",
-		Message: "this file lists other members, but there is no cluster section: " +
+		Message: "this file " + l.finding() + ", but there is no cluster section: " +
 			"the agent will not run Leader jobs, PreferLeader jobs, or jobs that use a limit",
-		Hint: "restore cluster.yaml; or, to run all jobs here, delete this file or run `yacron2 cluster remove " + l.name + "` on a voter",
+		Hint: "restore cluster.yaml; or, to run all jobs here, delete this file",
+	}
+	if l.refusal == nil {
+		d.Hint += " or run `yacron2 cluster remove " + l.name + "` on a voter"
 	}
 	if l.stopsJobsOf(cfg) {
 		d.Severity = config.Warning

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -150,4 +153,30 @@ func TestChecksBeforeAnUpgradeNameALeftoverMemberList(t *testing.T) {
 	if _, diags := Validate(next); !strings.Contains(diags.Warnings().Error(), roster.FileName) {
 		t.Errorf("validate: %v", diags)
 	}
+}
+
+func TestUnusableMemberListCountsAsAMembership(t *testing.T) {
+	t.Parallel()
+	_, member, next := leaveStoppedCluster(t)
+	path := filepath.Join(member.DataDir(), roster.FileName)
+	require.NoError(t, os.WriteFile(path, []byte("{"), 0o600))
+	_, diags := Validate(next)
+	assert.ErrorContains(t, diags.Warnings(), "may list other members ("+path+" is damaged")
+	member.startAgain()
+	member.wantEnabled(enabledHeld)
+	require.NoError(t, os.Remove(path))
+	member.wantEnabled(enabledAlone)
+}
+
+func TestChecksNameAnUnusableKey(t *testing.T) {
+	t.Parallel()
+	voter := startVoterAndWaiter(t, "")[0]
+	opts := voter.opts
+	opts.DataDir = voter.DataDir()
+	require.NoError(t, voter.Stop(t.Context()))
+	require.NoError(t, os.WriteFile(filepath.Join(opts.DataDir, roster.FileName), []byte("{"), 0o600))
+	const want = "this node cannot take part in its cluster"
+	_, diags := Validate(opts)
+	assert.ErrorContains(t, diags.Warnings(), want, "validate")
+	assert.ErrorContains(t, Check(opts), want, "upgrade in place")
 }

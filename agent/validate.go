@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
@@ -30,6 +31,9 @@ func Validate(opts Options) (*config.Config, config.Diagnostics) {
 		if err := checkStates(cfg, dataDir, c.NodeName); errors.Is(err, states.ErrDamaged) {
 			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: "the agent does not start: " + err.Error()})
 		}
+	}
+	if err := checkIdentity(cfg, dataDir); err != nil {
+		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: err.Error()})
 	}
 	left, _ := findLeftover(cfg, dataDir)
 	return cfg, append(diags, left.diagnostics(cfg)...)
@@ -53,6 +57,9 @@ func Check(opts Options) error {
 	if err := checkDataDir(cfg, opts.DataDir, node); err != nil {
 		return err
 	}
+	if err := checkIdentity(cfg, opts.DataDir); err != nil {
+		return err
+	}
 	left, err := leftoverAtStart(opts, cfg, opts.DataDir)
 	if err != nil {
 		return err
@@ -61,6 +68,17 @@ func Check(opts Options) error {
 		return left.diagnostics(cfg)
 	}
 	return checkLog(logSettings(opts, cfg))
+}
+
+// checkIdentity checks that a member can read its key, if it has one.
+func checkIdentity(cfg *config.Config, dataDir string) error {
+	if dataDir == "" || cfg.Cluster == nil || !cfg.Cluster.HasRoster() {
+		return nil
+	}
+	if _, err := roster.Find(dataDir); err != nil {
+		return fmt.Errorf("this node cannot take part in its cluster: %w", err)
+	}
+	return nil
 }
 
 // checkWeb checks the web section, except for its addresses, which the running agent has bound.

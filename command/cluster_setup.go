@@ -72,7 +72,10 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 		return failf("a node needs a dataDir for its key and the member list").
 			withHint("set dataDir to a directory or use -data-dir, and restart the agent if it runs")
 	}
-	s.identity, _ = roster.Load(s.dataDir)
+	// A damaged file is replaced, but any other file may hold the key of a member.
+	if s.identity, err = roster.Find(s.dataDir); err != nil && !errors.Is(err, roster.ErrDamaged) {
+		return err
+	}
 	if net.ParseIP(s.advertise) != nil || s.advertise != "" && !strings.Contains(s.advertise, ":") {
 		s.advertise = net.JoinHostPort(s.advertise, defaultClusterPort)
 	}

@@ -66,18 +66,34 @@ func Found(name, address string) (*Identity, error) {
 	return id, id.Roster.validate()
 }
 
-// Load reads the identity in a data directory. The error matches fs.ErrNotExist if there is none.
+// ErrDamaged means that the file with the identity was read, but cannot be used any more.
+var ErrDamaged = errors.New("is damaged")
+
+// Load reads the identity in a data directory. The error matches fs.ErrNotExist if there is none. After any other error,
+// the node may well be a member of a cluster.
 func Load(dataDir string) (*Identity, error) {
 	path := filepath.Join(dataDir, FileName)
-	data, err := readfile.Credential(path)
+	data, err := readfile.RegularWith(safefile.OpenOwn, path, readfile.MaxCredential)
 	if err != nil {
 		return nil, err
 	}
-	id, err := parseIdentity(data)
+	id, err := parseIdentity(readfile.UTF8(data))
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+		return nil, fmt.Errorf("%s %w: %w", path, ErrDamaged, err)
 	}
 	return id, nil
+}
+
+// Find is Load, but returns no error if there is no file, or if this account cannot look into the directory.
+func Find(dataDir string) (*Identity, error) {
+	id, err := Load(dataDir)
+	if err == nil {
+		return id, nil
+	}
+	if _, unseen := readfile.Stat(filepath.Join(dataDir, FileName)); unseen != nil && !errors.Is(unseen, readfile.ErrTimeout) {
+		err = nil
+	}
+	return nil, err
 }
 
 func parseIdentity(data []byte) (*Identity, error) {

@@ -198,8 +198,10 @@ func (n *Node) load(o Options) state {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return state{Options: o, problem: "the dataDir does not contain a key for this node" + rejoin}
-	case err != nil:
+	case errors.Is(err, ErrDamaged):
 		return state{Options: o, problem: err.Error() + rejoin}
+	case err != nil:
+		return state{Options: o, problem: err.Error()}
 	case id.Roster == nil:
 		return state{Options: o, problem: "`yacron2 cluster join` has not finished: run it again"}
 	case id.Name != o.Node:

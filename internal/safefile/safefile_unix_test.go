@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -113,6 +114,38 @@ func TestLinkLeadsOnlyToWhatItsOwnerCanRead(t *testing.T) {
 					t.Errorf("%s: %v, want %v", path, err, want)
 				}
 			}
+		})
+	}
+}
+
+func TestOwnFileIsJudgedByItsOwnerAndMode(t *testing.T) {
+	testutil.Root(t)
+	for name, c := range map[string]struct {
+		dir, file os.FileMode
+		owner     int
+		isUsed    bool
+	}{
+		"a private file in an open directory":           {0o777, 0o600, 0, true},
+		"a file of the group in an open directory":      {0o777, 0o660, 0, true},
+		"an open file in an open directory":             {0o777, 0o666, 0, false},
+		"another account's file in an open directory":   {0o777, 0o600, 61001, false},
+		"another account's file in a private directory": {0o700, 0o600, 61001, true},
+		"an open file in a private directory":           {0o700, 0o666, 0, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, err := os.MkdirTemp("/tmp", "volume") //nolint:usetesting // The parents of t.TempDir are private.
+			require.NoError(t, err)
+			t.Cleanup(func() { assert.NoError(t, os.RemoveAll(dir)) })
+			path := filepath.Join(dir, "cluster.json")
+			require.NoError(t, os.WriteFile(path, nil, 0o600))
+			require.NoError(t, errors.Join(os.Chmod(dir, c.dir), os.Chmod(path, c.file), os.Chown(path, c.owner, -1)))
+			f, err := OpenOwn(path)
+			if !c.isUsed {
+				assert.ErrorContains(t, err, "every account on this machine can change it")
+				return
+			}
+			require.NoError(t, err)
+			assert.NoError(t, f.Close())
 		})
 	}
 }

@@ -30,6 +30,24 @@ func CheckWriters(path string) error {
 	return nil
 }
 
+// OpenOwn opens a file that only this program writes. It is CheckWriters and os.Open, except that it accepts a file of
+// this account that others cannot write to in any directory. Other accounts can delete such a file, but cannot forge it.
+func OpenOwn(path string) (*os.File, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err == nil && ownedBy(info, os.Geteuid()) && info.Mode()&0o002 == 0 {
+		return f, nil
+	}
+	if err := CheckWriters(path); err != nil {
+		f.Close()
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	return f, nil
+}
+
 // WritableOnPath returns the first part of an absolute path that every account can reach and write to, or "". A directory
 // with the sticky bit counts only if isOpen says that the bit does not protect the file. A read-only mount does not count.
 func WritableOnPath(path string, stat func(string) (fs.FileInfo, error), isOpen func(dir, file string) bool) string {
