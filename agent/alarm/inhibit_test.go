@@ -37,6 +37,19 @@ func TestOpenProblemsAreSentOnceWhenTheSilenceEnds(t *testing.T) {
 	w.expect(5*time.Minute, "b *known +new")
 }
 
+func TestFailureThatHasEndedDuringASilenceIsNotSent(t *testing.T) {
+	w := newProblemWorld(t, "ab", ProblemSettings{})
+	failure := w.fail("x")
+	w.setSilenced(true)
+	w.expect(20 * time.Second)
+	failure.Past, failure.RecordedAt = true, w.now
+	w.setSilenced(false)
+	w.expect(time.Minute)
+
+	failure.RecordedAt = w.now // The job has failed and recovered again.
+	w.expect(30*time.Second, "a +x")
+}
+
 func TestSilenceInhibitsAQueuedMessage(t *testing.T) {
 	for name, then := range map[string]func(*problemWorld){
 		"the silence ends": func(w *problemWorld) {

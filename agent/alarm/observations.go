@@ -20,6 +20,10 @@ type observation struct {
 	// postponed is set if only ProblemSettings.Group delays the first message about the problem. The message is then
 	// sent even if the problem is resolved in the meantime.
 	postponed bool
+	// isCovered is set while a silence covers the problem. silencedUntil is the last time on the wall clock at which that
+	// may have been the case.
+	isCovered     bool
+	silencedUntil time.Time
 }
 
 // updateObservations replaces the observations with the problems of a list, and the recorded problems that are
@@ -28,7 +32,7 @@ func (w *problemWatcher) updateObservations(list health.List, now time.Time) {
 	observations := make(map[string]observation, len(list.Problems))
 	for i := range list.Problems {
 		if p := &list.Problems[i]; !w.wasSentBeforeItsEnd(p) {
-			observations[p.Key] = observation{problem: p, since: w.firstSeen(p.Key, now)}
+			observations[p.Key] = w.observationOf(p, now)
 		}
 	}
 	for key, old := range w.observations {
@@ -43,6 +47,22 @@ func (w *problemWatcher) updateObservations(list health.List, now time.Time) {
 	w.suspended = w.suspendedProblems(list, observations)
 	w.inherited.Waited = nil
 	w.observations = observations
+}
+
+// observationOf returns the observation of a listed problem. A result from the time of a silence stays silenced once a later
+// run has replaced it. mu is held.
+func (w *problemWatcher) observationOf(p *health.Problem, now time.Time) observation {
+	old := w.observations[p.Key]
+	o := observation{problem: p, since: w.firstSeen(p.Key, now), silencedUntil: old.silencedUntil, isCovered: p.Silenced}
+	if o.isCovered || old.isCovered {
+		o.silencedUntil = w.cfg.Clock.Now()
+	}
+	isReplaced := p.Past && !p.IsEvent()
+	if isReplaced && p.RecordedAt.Before(o.silencedUntil) {
+		o.problem = new(*p)
+		o.problem.Silenced = true
+	}
+	return o
 }
 
 // wasSentBeforeItsEnd reports whether a problem that has already ended has had its message. Such a problem is listed only so
