@@ -72,7 +72,7 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile"},
+	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/version"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},

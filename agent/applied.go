@@ -75,14 +75,14 @@ type applyAdapter struct {
 	reload   func(context.Context, Trigger) error
 	loadNext func(config.Sources) (*config.Config, config.Diagnostics)
 
-	membersBefore func(release string) []string
+	olderMembers func() []string
 }
 
 func (a applyAdapter) dependencies() apply.Config {
 	return apply.Config{
 		DataDir: a.dataInUse, Logger: a.logger("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
 		ClusterID: a.clusterID, Cluster: a.cluster, NoVote: a.noVote, Ask: a.peers.Apply,
-		Try: a.try, MembersBefore: a.membersBefore,
+		Try: a.try, OlderMembers: a.olderMembers,
 		Reload: func(ctx context.Context) error { return a.reload(ctx, TriggerApply) },
 	}
 }

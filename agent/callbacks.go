@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -41,7 +42,7 @@ func (a *Agent) showRound(ctx context.Context, q peer.RoundQuery) (api.Chain, er
 	return a.inspector.Round(ctx, q)
 }
 
-func (a *Agent) membersBefore(release string) []string { return a.inspector.MembersBefore(release) }
+func (a *Agent) olderMembers() []string { return a.inspector.MembersBefore(version.Source) }
 
 func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }
 

@@ -111,7 +111,7 @@ func (a *Agent) wireCluster() {
 	a.peers = &peer.Client{Node: local}
 	a.applied = apply.New(applyAdapter{
 		base: a.base, members: members, settings: a.membership.settings, peers: a.peers,
-		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext, membersBefore: a.membersBefore,
+		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext, olderMembers: a.olderMembers,
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,

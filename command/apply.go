@@ -202,7 +202,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		err = config.CheckProject(current.Project, files)
 	}
 	if err == nil {
-		err = a.checkOlderMembers(ctx, &current, files)
+		err = checkOlderMembers(ctx, a.client, &current, files)
 	}
 	if err != nil {
 		return p, err

@@ -186,7 +186,7 @@ func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 // starts only if the user names it.
 func needsRepeat(s *api.Step) bool {
 	hasFailed := endedBadly(*s) && s.State != api.StepBlocked
-	// A node may know a result only from the state of the chain, and version 0.11 tells no standing.
+	// A step has no standing if the node knows its result only from the state of the chain.
 	lacksRecord := s.Standing == "" || s.Standing == api.StandingPending
 	return s.State == api.StepUnknown || hasFailed && (s.Stopped || lacksRecord)
 }

@@ -29,8 +29,9 @@ func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
 	}{
 		{version.Version, true, reads, exitOK, "GET /jobs, GET /removed-runs"},
 		{version.Version, true, changes, exitOK, "GET /version, POST /snapshot/restore"},
-		{"0.11.0", true, reads, exitOK, "GET /jobs, GET /removed-runs"},
-		{"0.11.0", true, changes, exitOK, "GET /version, POST /snapshot/restore"},
+		{"0.12.0", true, reads, exitOK, "GET /jobs, GET /removed-runs"},
+		{"0.12.0", true, changes, exitOK, "GET /version, POST /snapshot/restore"},
+		{"0.11.0", true, reads, exitFailed, "GET /jobs"},
 		{"0.10.0", false, reads, exitFailed, "GET /jobs, GET /version"},
 		{"0.10.0", false, changes, exitFailed, "GET /version"},
 		{"0.10.0", false, "pause j", exitFailed, "GET /jobs/j, GET /version"},

@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -96,7 +97,7 @@ func (c *command) defineApplied(ctx context.Context, current *api.Definitions, s
 	if err := config.CheckProject(current.Project, files); err != nil {
 		c.warnf("%v", err)
 	}
-	if err := c.checkOlderMembers(ctx, current, files); err != nil {
+	if err := checkOlderMembers(ctx, c.client, current, files); err != nil {
 		c.warnf("%v", err)
 	}
 	return jobs, nil
@@ -363,4 +364,13 @@ func settingText(text *string) string {
 
 func instantsText(list []api.Instant) string {
 	return cmp.Or(strings.Join(each(list, instantText), ", "), "none")
+}
+
+// checkOlderMembers returns an error if a node of the previous release keeps the files from being applied.
+func checkOlderMembers(ctx context.Context, client *api.Client, current *api.Definitions, files *config.Bundle) error {
+	members := current.OlderMembers
+	if agent, _ := client.Version(ctx); version.Before(agent, version.Source) { // If the request fails, the nodes still check the files.
+		members = []string{current.Node} // Such an agent does not list the members of its own release.
+	}
+	return config.CheckOlderMembers(members, files)
 }

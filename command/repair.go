@@ -104,9 +104,6 @@ func (r *repairing) execute(ctx context.Context) (err error) {
 	if r.Plan, err = r.client.RepairPlan(ctx, r.query); err != nil {
 		return ifNotFound(err, r.explain(err).withHint("yacron2 members lists the nodes"))
 	}
-	if r.query.Latest && !r.Plan.Latest {
-		return failf("the agent is too old for -latest").withHint("upgrade it, or select the newest firing with -from")
-	}
 	stdout := r.Stdout
 	if r.format == formatJSON { // The plan and the progress are for the person who answers the question.
 		r.Stdout = r.Stderr
@@ -136,7 +133,7 @@ func (r *repairing) printPlan() {
 		if r.dismiss && w.Dismissible {
 			action = "dismiss"
 		} else if r.dismiss {
-			action = "not dismissed: " + reasonOf(&w)
+			action = "not dismissed: " + w.Reason
 		}
 		rows[i] = []string{w.Job + prefixed(" on ", w.Host), fmt.Sprint(w.Count, textIf(w.More, "+")), instantText(w.First), action}
 	}

@@ -199,9 +199,9 @@ func (f *firingRepair) advance(ctx context.Context) error {
 	case w.State == api.RepairInProgress, w.State == api.RepairRepeating:
 		f.deadline, f.obstacle = f.Now().Add(repairPatience), ""
 	case w.State == api.RepairNoRecords, w.State == api.RepairNeedsHost: // A failover or a restart may be in progress.
-		f.obstacle = reasonOf(w)
+		f.obstacle = w.Reason
 	case w.State != api.RepairReady:
-		f.Result, f.Reason, f.goesOnTo = resultLeft, reasonOf(w), w.State == api.RepairApproval
+		f.Result, f.Reason, f.goesOnTo = resultLeft, w.Reason, w.State == api.RepairApproval
 		if f.lastRun != nil && f.lastRun.Outcome != api.OutcomeSuccess {
 			f.Result, f.Reason = resultFailedNow, causeText(f.lastRun)
 		}
@@ -214,9 +214,6 @@ func (f *firingRepair) advance(ctx context.Context) error {
 	}
 	return nil
 }
-
-// reasonOf says why some work is not repaired. Version 0.11 has only the action.
-func reasonOf(w *api.RepairWork) string { return cmp.Or(w.Reason, w.Action) }
 
 // failureText describes the newest failure of some work.
 func (f *firingRepair) failureText(ctx context.Context, w *api.RepairWork) string {

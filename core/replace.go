@@ -2,8 +2,7 @@ package core
 
 // This file cancels runs for "concurrencyPolicy: Replace". A cancellation is stored by setting Work.Cause on
 // the old run while it is still in the Granted phase. The holder therefore cancels the run even after a crash
-// or a change of owner. The cause also distinguishes a replaced run from a run that a user cancelled. Version
-// 0.4 preserves the cause but ignores it.
+// or a change of owner. The cause also distinguishes a replaced run from a run that a user cancelled.
 
 // isBeingReplaced reports whether the holder of the work has to cancel its run.
 func (w *Work) isBeingReplaced() bool { return w.Phase == Granted && w.Cause == Superseded }

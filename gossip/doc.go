@@ -100,7 +100,6 @@
 //	config.go, peers.go       settings, and changes to the list of peers
 //	watch.go, meter.go        notifications, log messages and metrics
 //	pace.go                   intervals and rate limits, which grow with the cluster
-//	previous.go               what only the previous release needs
 //
 // memberlist:
 //

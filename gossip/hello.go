@@ -15,8 +15,8 @@ import (
 
 // The protocol versions that this build speaks. protocolMin is the protocolMax of the previous release.
 const (
-	protocolMin = 3
-	protocolMax = 4
+	protocolMin = 4
+	protocolMax = 5
 )
 
 // errTooOld refuses a peer that is older than the previous release.

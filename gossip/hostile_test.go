@@ -208,7 +208,7 @@ func TestHostileInput(t *testing.T) {
 	a := c.nodes["a"]
 
 	t.Run("hello", func(t *testing.T) {
-		helloText := fmt.Sprintf(`{"protocol_min":3,"protocol_max":3,"instance_id":"%s"}`, strings.Repeat("0", 32))
+		helloText := fmt.Sprintf(`{"protocol_min":4,"protocol_max":4,"instance_id":"%s"}`, strings.Repeat("0", 32))
 		for name, raw := range map[string][]byte{
 			"empty":         {0, 0},
 			"huge":          append([]byte{0xff, 0xff}, make([]byte, 65535)...),

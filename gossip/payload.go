@@ -181,7 +181,7 @@ func (w *receivedState) decode(data []byte) (state, error) {
 	r := election.Report{
 		NodeName:       text(w.NodeName, maxNameLen),
 		InstanceID:     text(w.InstanceID, maxNameLen),
-		JobSetID:       text(trimJobSetPrefix(w.JobSetID), maxNameLen),
+		JobSetID:       text(w.JobSetID, maxNameLen),
 		PortableID:     text(w.PortableID, maxNameLen),
 		ElectLeader:    optional[bool](w.ElectLeader),
 		Members:        validMembers(w.Members),
@@ -236,7 +236,7 @@ func validMembers(list []wireMember) []election.Member {
 			continue
 		}
 		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping,
-			Impaired: w.hasFailingDisk(), Slow: w.Slow,
+			Impaired: w.Impaired, Slow: w.Slow,
 			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs, Readiness: validReadiness(w.wireReadiness)}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)

@@ -74,7 +74,8 @@ func TestCheckProtocol(t *testing.T) {
 	}{
 		"0.4":        {hello{ProtocolMin: 1, ProtocolMax: 1}, errTooOld},
 		"0.10":       {hello{ProtocolMin: 1, ProtocolMax: 2}, errTooOld},
-		"0.11":       {hello{ProtocolMin: 2, ProtocolMax: 3}, nil},
+		"0.11":       {hello{ProtocolMin: 2, ProtocolMax: 3}, errTooOld},
+		"0.12":       {hello{ProtocolMin: 3, ProtocolMax: 4}, nil},
 		"this one":   {new(Manager).hello(), nil},
 		"a next one": {hello{ProtocolMin: protocolMax, ProtocolMax: protocolMax + 1}, nil},
 	} {

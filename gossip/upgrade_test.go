@@ -113,7 +113,7 @@ func TestTooNewPeer(t *testing.T) {
 func TestTooOldPeer(t *testing.T) {
 	for release, old := range map[string]hello{
 		"0.4":  {ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-		"0.10": {ProtocolMin: 1, ProtocolMax: 2, Instance: NewInstanceID()},
+		"0.11": {ProtocolMin: 2, ProtocolMax: 3, Instance: NewInstanceID()},
 	} {
 		t.Run(release, func(t *testing.T) {
 			c := rogueCluster(t)
@@ -122,7 +122,7 @@ func TestTooOldPeer(t *testing.T) {
 			a := c.nodes["a"]
 			testutil.Await(t, "the refusal", func() bool { return a.row("c").TooOld })
 			assert.Equal(t, election.StatusUnreachable, a.row("c").Status, "status of the old peer")
-			assert.Contains(t, a.row("c").LastError, "upgrade all nodes to 0.11 first, or stop all nodes", "error of the old peer")
+			assert.Contains(t, a.row("c").LastError, "upgrade all nodes to 0.12 first, or stop all nodes", "error of the old peer")
 			assert.False(t, a.View().Quorate(), "one of three nodes should not have a quorum")
 
 			conn := dialTLS(t, c, a, "c", protoGossip)

@@ -9,8 +9,7 @@ import (
 )
 
 // The floor is the time of the leader's newest write. It has its own key outside the states, so that it shows up to when
-// firings may have been granted if the states are deleted. Versions before 0.3 never start a firing at or before the
-// floor, so such a node repeats nothing if it gets the lease.
+// firings may have been granted if the states are deleted.
 
 const floorLayout = "20060102T150405.000000000Z"
 

@@ -121,7 +121,7 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 		return v, nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	// The check on the nodes is not enough, because it lets a version pass despite a member that is down or confined.
-	if err := config.CheckOlderMembers(n.cfg.MembersBefore("0.12"), files); err != nil {
+	if err := config.CheckOlderMembers(n.cfg.OlderMembers(), files); err != nil {
 		return v, nil, err
 	}
 	if !b.ReplaceProject {

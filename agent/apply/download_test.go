@@ -31,10 +31,6 @@ func TestNodeDownloadsOnlyTheChangedFiles(t *testing.T) {
 		"changed, added and removed files": {next: second, requests: 1},
 		"dry run":                          {next: second, isDryRun: true, requests: 1},
 		"file that has become empty":       {next: files{"a.yaml": {}, "large": large}, wantWhole: true, requests: 1},
-		"voter of version 0.11": {next: second, wantWhole: true, requests: 1, answer: func(voter *testNode, q Request) (Reply, error) {
-			q.Changes = false
-			return voter.Answer(q)
-		}},
 		"changes that were not signed": {next: second, wantWhole: true, requests: 2, answer: func(voter *testNode, q Request) (Reply, error) {
 			if q.Changes {
 				return Reply{Chunk: must(bundle.Pack(files{"a.yaml": []byte("# forged"), "large": nil}))}, nil

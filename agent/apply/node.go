@@ -35,8 +35,8 @@ type Config struct {
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
-	// MembersBefore returns the members that are older than a release.
-	MembersBefore func(release string) []string
+	// OlderMembers returns the members that are older than this release.
+	OlderMembers func() []string
 
 	// Try loads the host's files together with the files of a version, without putting them into effect. The version
 	// may be nil.

@@ -50,10 +50,10 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 	n.config.Store(&config.Config{Apply: &config.Apply{Cluster: "prod", Keys: []config.Signer{{Key: key.PublicKey()}}}})
 	n.Node = New(Config{
 		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
-		ClusterID:     func() string { return "" },
-		MembersBefore: func(string) []string { return nil },
-		NoVote:        func() bool { return false },
-		Cluster:       func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
+		ClusterID:    func() string { return "" },
+		OlderMembers: func() []string { return nil },
+		NoVote:       func() bool { return false },
+		Cluster:      func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
 		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
 			if q.Offset < 0 {
 				return Reply{Bundle: n.offered}, nil
@@ -231,10 +231,10 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 	}
 }
 
-func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
+func TestKeysOfThePreviousVersionAreAccepted(t *testing.T) {
 	t.Parallel()
 	n := newTestNode(t, t.TempDir(), newKey())
-	n.cfg.MembersBefore = func(string) []string { return []string{"old"} }
+	n.cfg.OlderMembers = func() []string { return []string{"old"} }
 	apply := func(text string) error {
 		archive := must(bundle.Pack(map[string][]byte{"a.yaml": []byte(text)}))
 		b := n.next(n.key, time.Now(), func(s *bundle.Statement) { s.Content = bundle.Hash(archive) })
@@ -242,6 +242,5 @@ func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
 		_, _, err := n.receive(t.Context(), b)
 		return err
 	}
-	require.ErrorIs(t, apply("jobs: [{name: a, script: a.sh}]"), config.ErrOlderMember)
-	require.NoError(t, apply("jobs: []"))
+	require.NoError(t, apply("jobs: [{name: a, script: a.sh}]"))
 }

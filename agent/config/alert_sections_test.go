@@ -74,21 +74,6 @@ func TestOnlyVotersReadAppliedSecrets(t *testing.T) {
 	assert.Nil(t, cfg.OnProblem, "onProblem of a worker")
 }
 
-func TestNewSettingOfAppliedFiles(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{
-		"jobs: [{name: a, command: x, schedule: manual, labels: {a: b}}]": "",
-		"jobs: [{name: a, script: x, schedule: manual}]":                  "script (a.yaml:1)",
-		"jobs:\n- {name: a, files: [lib]}":                                "files (a.yaml:2)",
-		"defaults: {files: [lib]}":                                        "files (a.yaml:1)",
-		"jobs: [{name: a, workingDay: next}]":                             "",
-		"jobs: [{name: a, workingDay: none}]":                             "workingDay: none (a.yaml:1)",
-	} {
-		b := &Bundle{Files: map[string][]byte{"a.yaml": []byte(text)}}
-		assert.Equal(t, want, b.newSetting(), "new setting of %q", text)
-	}
-}
-
 func TestSecretVariableOfAnOverriddenSectionStaysSecret(t *testing.T) {
 	t.Parallel()
 	cfg, diags := loadApplied(t, hostAlerts, false, map[string]string{"a.yaml": shellAlert + fmt.Sprintf(bundledJob, "")})

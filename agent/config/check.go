@@ -73,6 +73,9 @@ func (c checker) check(n *node, f *field) bool {
 	case f.kind == eitherKind && n.kind == scalar:
 		form = f.elem
 	}
+	if since := cmp.Or(form.since, f.since); since != "" {
+		c.out.noteSetting(c.name(f), n.pos, since)
+	}
 	switch {
 	case n.kind != form.nodeKind() || !form.accepts(n.text):
 		c.mismatch(n, f)

@@ -167,6 +167,9 @@ type collector struct {
 	familyOf map[string]string        // the name of the definition with forEach, for each of its jobs
 	reported map[familyKey]Diagnostic // see messageInFamily
 
+	// newSetting is the first setting that olderRelease cannot load. It is "" unless olderRelease is set.
+	olderRelease, newSetting string
+
 	full     bool // a limit was exceeded: nothing more is read
 	compared int  // names that suggest has compared
 }

@@ -68,6 +68,8 @@ type field struct {
 
 	info bool // the value is only shown to people, and does not affect what a job does
 
+	since string // the release in which the key or this form of it has appeared; "" if that is long ago
+
 	aliases []string // names in other programs, used only for suggestions
 
 	fallback *string // the value if the key is absent; nil: none, or not one text
@@ -171,6 +173,7 @@ func (f *field) orEmpty() *field                { f.empty = true; return f }
 func (f *field) mattersIfWritten() *field       { f.explicit = true; return f }
 func (f *field) of(value *field) *field         { f.elem = value; return f }
 func (f *field) always() *field                 { f.implied = true; return f }
+func (f *field) newIn(release string) *field    { f.since = release; return f }
 func (f *field) to(target string) *field        { f.target = target; return f }
 
 func (f *field) between(low, high float64) *field { f.bounds.low, f.bounds.high = low, high; return f }

@@ -90,7 +90,6 @@ var (
 		"tail":     refuse,
 		"output":   refuse,
 		"order":    refuse,
-		"narrowed": refuse,
 		"starts":   refuse,
 		"pause":    refuse,
 		"activity": refuse,

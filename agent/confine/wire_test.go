@@ -101,7 +101,7 @@ func (r *rogue) dial(t *testing.T, protocols ...string) net.Conn {
 }
 
 func (r *rogue) greet(t *testing.T, instance string) net.Conn {
-	return r.greetWith(t, fmt.Sprintf(`{"protocol_min":3,"protocol_max":3,"instance_id":%q}`, instance))
+	return r.greetWith(t, fmt.Sprintf(`{"protocol_min":4,"protocol_max":4,"instance_id":%q}`, instance))
 }
 
 func (r *rogue) greetWith(t *testing.T, hello string) net.Conn {
@@ -251,7 +251,7 @@ func TestOldWorkerIsRefusedAndNamed(t *testing.T) {
 	testutil.Must(t, r.mux.Close())
 	row := func() election.Peer { return r.voter.View().Peers()[0] }
 	testutil.Await(t, "the refusal", func() bool {
-		conn := r.greetWith(t, fmt.Sprintf(`{"protocol_min":2,"protocol_max":2,"instance_id":%q,"fetches_summaries":true}`, r.instance))
+		conn := r.greetWith(t, fmt.Sprintf(`{"protocol_min":2,"protocol_max":3,"instance_id":%q,"fetches_summaries":true}`, r.instance))
 		assert.Nil(t, readFrame[uint16](conn), "data after the hello")
 		return row().TooOld
 	})

@@ -41,8 +41,8 @@ func TestOldNodeIsNamedWithTheUpgradeStep(t *testing.T) {
 	list.Add(Trouble(CodeNoQuorum, "", ""), MissingHost(&b, nil, m))
 	list.ExplainLostMajority(m, nil)
 	for _, p := range list.Problems {
-		assert.Contains(t, p.Cause, "node b is refused, because it runs a version before 0.11", "cause of %s", p.Code)
-		assert.Contains(t, p.Repair, "upgrade all nodes to 0.11 first, or stop all nodes", "repair of %s", p.Code)
+		assert.Contains(t, p.Cause, "node b is refused, because it runs a version before 0.12", "cause of %s", p.Code)
+		assert.Contains(t, p.Repair, "upgrade all nodes to 0.12 first, or stop all nodes", "repair of %s", p.Code)
 	}
 	assert.NotContains(t, MissingHost(&Host{Name: "c", Down: true}, nil, m).Repair, "cluster recover", "repair of the other voter")
 }

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -25,8 +26,7 @@ type SelfReport struct {
 	Jobs     map[string]JobReport `json:"jobs,omitempty"` // Jobs omits the jobs whose report is empty.
 
 	// NoRemoteStart is set if web.remoteStart is off.
-	NoRemoteStart bool         `json:"no_remote_start,omitempty"`
-	Upgraded      upgradedFlag `json:"upgraded"`
+	NoRemoteStart bool `json:"no_remote_start,omitempty"`
 
 	// OnProblem lets the other nodes hold back their default mail even while this node is down.
 	OnProblem Section `json:"on_problem,omitempty"`
@@ -37,6 +37,10 @@ type SelfReport struct {
 	// Outdated is set by the reader if the node should have repeated its problems by now.
 	Outdated bool `json:"-"`
 }
+
+// AgentVersion returns the version of the agent that has written the report. The stored report of a host that has been down
+// since version 0.11 has none.
+func (r *SelfReport) AgentVersion() string { return cmp.Or(r.Version, "0.11") }
 
 // Section says what the onProblem section of a node contains. It is "" if the node has no such section.
 type Section string

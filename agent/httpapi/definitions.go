@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -30,7 +31,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 		out.Members = each(h.catalog.Members(), func(m health.Host) api.TaggedNode {
 			return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 		})
-		out.OlderMembers = h.catalog.MembersBefore("0.12")
+		out.OlderMembers = h.catalog.MembersBefore(version.Source)
 		out.Project = cfg.Project()
 		out.Alerts = &api.Alerts{Sections: describe.AlertSections(cfg.Alerts, out.Salt, secrets), Jobs: h.labelledJobs(cfg)}
 		for _, j := range cfg.Jobs {

@@ -54,8 +54,6 @@ type markStore struct {
 
 	mu     sync.Mutex
 	stored *storedMarks
-	// oldMemberAt is when markOf last found a member with version 0.11, which does not support marks.
-	oldMemberAt time.Time
 }
 
 type storedMarks struct {
@@ -110,8 +108,7 @@ func (s *snapshot) storeMark(job *jobspec.Job, next mark) {
 }
 
 // markOf returns the mark of a source. It returns the zero mark if the job does not have onMissed: run-all, or if the source
-// belongs to a different host. Until a mark is stored, the mark is the time when the jobs were loaded, or zero while any
-// member has version 0.11.
+// belongs to a different host. Until a mark is stored, the mark is the time when the jobs were loaded.
 func (s *snapshot) markOf(src chainSource) mark {
 	job := src.first().Job
 	if job.OnMissed != jobspec.MissedRunAll || src.host != "" && !s.isOwn(src) {
@@ -120,14 +117,7 @@ func (s *snapshot) markOf(src chainSource) mark {
 	if stored := s.storedMark(job); !stored.From.IsZero() {
 		return stored
 	}
-	hasOldMember := len(s.oldMembers()) > 0 // Such a member would resolve the alerts about undone firings.
-	s.marks.mu.Lock()
-	defer s.marks.mu.Unlock()
-	if hasOldMember {
-		s.marks.oldMemberAt = s.now
-		return mark{}
-	}
-	return mark{From: timing.Later(s.cfg.Loaded().LoadedAt, s.marks.oldMemberAt).Truncate(time.Second)}
+	return mark{From: s.cfg.Loaded().LoadedAt.Truncate(time.Second)}
 }
 
 // UpdateMarks stores and advances the marks of the chains that this node starts. It must not overlap with a reload, during which

@@ -17,7 +17,7 @@ func (in *Inspector) MembersBefore(release string) []string {
 			versions[host.Name] = report.AgentVersion()
 		}
 	}
-	// The member list takes precedence, because an older voter drops the version from a confined worker's report.
+	// The member list takes precedence, because it learns of an upgrade sooner.
 	for _, member := range in.local.Members.Status().Members {
 		if member.Version != "" {
 			versions[member.Name] = member.Version

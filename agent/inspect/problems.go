@@ -87,7 +87,7 @@ func (s *snapshot) troubles() health.List {
 		for _, p := range host.Report.Troubles {
 			p.Node = host.Name
 			p.Past = p.IsEvent()
-			p.SelfReported = !health.IsWarning(p.Code) // The status command of older versions fails for the others.
+			p.SelfReported = !health.IsWarning(p.Code) // A warning does not change the exit code of status.
 			if host.Down {
 				list.AddChecks(health.UnknownCheck(p.Key))
 			} else {

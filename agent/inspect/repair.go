@@ -217,9 +217,6 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 	if r.followsState(src) {
 		c.Repeats, c.KnownUpTo = r.cfg.Dispatcher.RecentRepeats(src.first().Job.Name)
 	}
-	if len(src.members) > 1 || len(src.first().Job.Parameters) > 0 {
-		c.OldMembers = r.oldMembersFor(src)
-	}
 	for i, status := range src.members {
 		j := c.Jobs[i]
 		c.Paused[j.Name], c.Obstacles[j.Name] = r.isPausedOn(src, status), r.obstacle(src, status.Job)
@@ -237,12 +234,6 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 		c.IsNamed = c.IsNamed || slices.Contains(r.Selection.Patterns, j.Name)
 	}
 	return c
-}
-
-// oldMembersFor returns repair.Chain.OldMembers. The state of a chain that each host runs is changed only by that host.
-func (r *repairInquiry) oldMembersFor(src chainSource) string {
-	isInvolved := func(node string) bool { return !r.perHost(src.first().Job) || node == src.host }
-	return health.FirstNames(slices.DeleteFunc(slices.Clone(r.oldMembers()), func(node string) bool { return !isInvolved(node) }))
 }
 
 // whyOutdated returns repair.Chain.Outdated.

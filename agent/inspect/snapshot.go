@@ -50,7 +50,6 @@ type snapshot struct {
 	ledgers       map[chainKey]*chainLedger
 	coverage      func() *archive.Coverage
 	assuredPerJob func() int
-	oldMembers    func() []string // the members that have version 0.11
 }
 
 // snapshot asks no other node.
@@ -69,7 +68,7 @@ func (in *Inspector) snapshot() *snapshot {
 	s.ledgers = make(map[chainKey]*chainLedger)
 	s.coverage = sync.OnceValue(in.cfg.Archive.StoredCoverage)
 	s.assuredPerJob = sync.OnceValue(in.cfg.History.AssuredPerJob)
-	s.oldMembers = sync.OnceValue(func() []string { return in.MembersBefore("0.12") })
+
 	s.hostJobs = sync.OnceValue(s.findHostJobs)
 	s.finder = hostjobs.Finder{}
 	s.isMember = sync.OnceValue(in.local.memberTest)

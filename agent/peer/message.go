@@ -18,7 +18,6 @@ type request struct {
 	Tail     *Tail            `json:"tail,omitempty"`     // what has a run printed since?
 	Output   *OutputQuery     `json:"output,omitempty"`   // as Tail, for the whole output
 	Run      *RunRequest      `json:"order,omitempty"`    // start or cancel a job
-	Narrowed *RunRequest      `json:"narrowed,omitempty"` // like Run; only version 0.11 sends it
 	Starts   bool             `json:"starts,omitempty"`   // would the node refuse a Run?
 	Pause    *nodePause       `json:"pause,omitempty"`    // pause or resume a job on that node alone
 	Activity *history.Pause   `json:"activity,omitempty"` // are the jobs of this pause idle?

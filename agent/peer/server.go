@@ -67,8 +67,6 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 		return reply{Output: &page}, err
 	case q.Run != nil:
 		return reply{Start: new(s.run(*q.Run))}, nil
-	case q.Narrowed != nil:
-		return reply{Start: new(s.run(*q.Narrowed))}, nil
 	case q.Starts:
 		return reply{NoStarts: s.refusesStarts()}, nil
 	case q.Pause != nil:

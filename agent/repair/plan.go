@@ -51,8 +51,6 @@ type Chain struct {
 	Outdated string
 	// Refusal says why the request cannot repair or dismiss the chain's firings, or is "".
 	Refusal string
-	// OldMembers names the members with version 0.11, which would repeat the steps that are done. It is "" if there are none.
-	OldMembers string
 	// Hidden is set if the user may not start all jobs of the chain.
 	Hidden bool
 	// IsNamed is set if the user has selected a job of the chain by its exact name.

@@ -90,8 +90,6 @@ func (s *script) apply(words []string) {
 		s.chain.CompleteAfter = s.time(words[1])
 	case "host":
 		s.chain.Host, s.chain.IsOfHost = words[1], true
-	case "old-member":
-		s.chain.OldMembers = words[1]
 	case "outdated":
 		s.chain.Outdated = "this node has no quorum"
 	case "hidden":

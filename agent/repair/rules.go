@@ -35,7 +35,6 @@ var rules = []struct {
 	{api.RepairNeedsHost, mayBeRepairedInGap},
 	{api.RepairNeedsLost, mayHaveRun},
 	{api.RepairNeedsHost, hasObstacle},
-	{api.RepairNeedsHost, needsUpgrade},
 }
 
 // judge returns the plan for a round. Its state is "" if the round needs nothing.

@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-const oldVersion, stepForOldVersion = "0.10.0", " runs version 0.10.0, which is older than 0.11: upgrade all nodes to 0.11 first"
+const oldVersion, stepForOldVersion = "0.11.0", " runs version 0.11.0, which is older than 0.12: upgrade all nodes to 0.12 first"
 
 // fixedAnswer is a member that gives the same answer to each request.
 type fixedAnswer struct {

@@ -3,7 +3,7 @@ package version
 import "fmt"
 
 // Oldest is the oldest release that this build works with, which is the previous one.
-const Oldest = "0.11"
+const Oldest = "0.12"
 
 // UpgradeStep tells an operator what to do about a node that is older than Oldest.
 const UpgradeStep = "upgrade all nodes to " + Oldest + " first, or stop all nodes and start them with the new version"

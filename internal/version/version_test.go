@@ -19,7 +19,7 @@ func TestVersionOf(t *testing.T) {
 func TestTooOld(t *testing.T) {
 	for version, want := range map[string]bool{
 		"0.1.0": true, "0.10.0": true, "0.10.1-rc1": true,
-		"0.11.0": false, Source: false, "1.2.0": false, "": false, "0.0.0-20261222100000-18c2ff9d1a2b": false,
+		"0.11.0": true, "0.12.0": false, Source: false, "1.2.0": false, "": false, "0.0.0-20261222100000-18c2ff9d1a2b": false,
 	} {
 		if got := TooOld(version); got != want {
 			t.Errorf("TooOld(%q) = %t, want %t", version, got, want)

@@ -412,34 +412,3 @@ func TestApplyInAClusterThatNodesJoin(t *testing.T) {
 	awaitLeaderRun(t, c.Cluster)
 	mustNotRunTwice(t, c.Cluster, leaderJob)
 }
-
-// Both plan and apply name the node that must be upgraded, whichever node they ask.
-func TestScriptWaitsForThePreviousVersionToLeave(t *testing.T) {
-	testutil.Long(t, "builds the previous version")
-	t.Parallel()
-	c := startApplyCluster(t, testcluster.Options{})
-	current, old := c.Nodes[0], c.Nodes[2]
-	restartWith(testcluster.PreviousBinary(t), old)
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte("jobs: [{name: a, script: a.sh, schedule: manual}]"), 0o600))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "a.sh"), []byte("#!/bin/sh\n"), 0o600))
-
-	refusal := "these files cannot be applied until all members are upgraded: version 0.11 cannot load script (" +
-		filepath.Join(dir, "jobs.yaml") + ":1), and runs on " + old.NodeName + "\n"
-	for _, n := range []*testcluster.Node{current, old} {
-		testcluster.Eventually(t, "the warning of plan on "+n.NodeName, func() error {
-			_, stderr, _ := n.Command("plan", dir)
-			return testcluster.Expect("standard error", stderr, "warning: "+refusal)
-		})
-		out, code := c.apply(n, dir)
-		assert.Equal(t, "error: "+refusal, out, "output of apply on %s", n.NodeName)
-		assert.Equal(t, 1, code, "exit code of apply on %s", n.NodeName)
-	}
-
-	restartWith("", old)
-	testcluster.Eventually(t, "plan no longer warns", func() error {
-		_, stderr, _ := current.Command("plan", dir)
-		return testcluster.Expect("standard error", stderr, "")
-	})
-	c.mustApply(current, 1, dir)
-}

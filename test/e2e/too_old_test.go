@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	refusedAsTooOld = "is refused, because it runs a version before 0.11"
-	upgradeStep     = "upgrade all nodes to 0.11 first, or stop all nodes"
+	refusedAsTooOld = "is refused, because it runs a version before 0.12"
+	upgradeStep     = "upgrade all nodes to 0.12 first, or stop all nodes"
 )
 
 // An operator skips a release. Whichever side has the majority runs each Leader firing once.
 func TestReleaseBeforeThePreviousOneIsRefused(t *testing.T) {
 	testutil.Long(t, "builds two earlier versions")
 	t.Parallel()
-	tooOld, previous := testcluster.ReleaseBinary(t, "0.10.0"), testcluster.PreviousBinary(t)
+	tooOld, previous := testcluster.ReleaseBinary(t, "0.11.0"), testcluster.PreviousBinary(t)
 
 	t.Run("static peers", func(t *testing.T) {
 		t.Parallel()
