@@ -91,6 +91,13 @@ func TestRunsShareOneCopyWithTheLayout(t *testing.T) {
 	assert.True(t, os.SameFile(first.files[0].info, other.files[0].info), "equal files should be stored once")
 }
 
+func TestEachAccountNeedsItsOwnCopy(t *testing.T) {
+	c, other := newCopies(t, publicDir(t)), need("one")
+	other.UID++
+	own, _ := acquire(t, c, need("one"))
+	assert.Nil(t, c.useCurrent(other), "copy for a different account, beside %s", own.path)
+}
+
 func TestCopyStaysUntilItsRunEnds(t *testing.T) {
 	c := newCopies(t, publicDir(t))
 	c.Keep([]Need{need("old")})
