@@ -162,7 +162,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	}
 	a.loaded.Store(&status)
 	a.metrics.Loaded(now, status.Failure == nil)
-	a.metrics.Restore(func(job string, outcome history.Outcome) *history.Run { return a.archive.Newest(job, node, outcome) })
+	a.metrics.Restore(node, func(job string, outcome history.Outcome) *history.Run { return a.archive.Newest(job, node, outcome) })
 	logWarnings(a.log, diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
 }

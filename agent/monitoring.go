@@ -51,7 +51,6 @@ type monitoringConfig struct {
 
 func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {
 	reports := newSender(b, c.storage, c.dispatcher)
-	reports.IsFailing = func(job string) bool { return c.inspector().IsFailing(job) }
 	down.push("reporters", limited(reportStopLimit, reports.Reporter.Stop))
 	losses := notifier.NewLossReporter(notifier.LossConfig{
 		Sender:   reports,
@@ -69,6 +68,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 		Certificates: func() []api.Certificate { return c.diagnosis().certificates() },
 		Problems:     func() []health.Problem { return c.inspector().PolledProblems(context.Background()).Problems },
 		Limits:       alarms.Checks,
+		Results:      reports.Results,
 	})
 	if err == nil && b.opts.ProcessMetrics {
 		err = counters.AddProcess()

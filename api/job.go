@@ -205,6 +205,9 @@ type Run struct {
 	Values *Values `json:"values,omitempty"`
 	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling.
 	PollUntil Instant `json:"poll_until,omitzero"`
+	// Trial is set if the run had values other than those of its firing, or is a step that such a run has started. A trial
+	// does not count as the job's result.
+	Trial bool `json:"trial,omitempty"`
 }
 
 // Values are the values that a run was started with, and the values that it has written.

@@ -151,9 +151,6 @@ func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, api.StepBlocked); ok {
 		c.hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
-	if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Stopped && s.State == api.StepSucceeded }); i >= 0 {
-		c.hintf("%s has succeeded only in a trial with other values, so the round is still a problem; yacron2 status says what to do", chain.Steps[i].Name)
-	}
 	c.noteFailedRounds(ctx, chain)
 	return nil
 }
@@ -185,11 +182,14 @@ func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 // needsRepeat reports whether a round has stopped at a job, or may have, because the job's node does not answer. A blocked step
 // starts only if the user names it.
 func needsRepeat(s *api.Step) bool {
-	hasFailed := endedBadly(*s) && s.State != api.StepBlocked
+	hasFailed := (endedBadly(*s) || s.Stopped && isTrial(s)) && s.State != api.StepBlocked
 	// A step has no standing if the node knows its result only from the state of the chain.
 	lacksRecord := s.Standing == "" || s.Standing == api.StandingPending
 	return s.State == api.StepUnknown || hasFailed && (s.Stopped || lacksRecord)
 }
+
+// isTrial reports whether the state of a job is that of a trial, and not the round's own result.
+func isTrial(s *api.Step) bool { return s.Run != nil && s.Run.Trial }
 
 // isNamed reports whether a name refers to a job of a chain. The name of a task may omit its DAG.
 func isNamed(chain *api.Chain, s *api.Step, name string) bool {

@@ -105,7 +105,7 @@ func (c *command) findInheritances(ctx context.Context, job *api.Job, node strin
 	}
 	newest := make(map[int64]*api.Run) // by firing
 	keepNewest := func(r *api.RunRecord) {
-		if r.Run == nil || r.Run.StartedAt.IsZero() {
+		if r.Run == nil || r.Run.StartedAt.IsZero() || r.Run.Trial {
 			return
 		}
 		firing := r.Run.Firing.Unix()

@@ -81,6 +81,9 @@ func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map
 	var inherited []inheritance
 	var lacking error
 	for _, s := range steps {
+		if isTrial(&s) { // The agent knows the round's own values.
+			s.Run = nil
+		}
 		earlier := startValues(s.Run)
 		if len(set)+len(earlier.Set)+len(earlier.Unknown) == 0 {
 			continue

@@ -36,6 +36,7 @@ type Record struct {
 	RetryFollows        bool   // The run's node expected another attempt.
 	NoRetry             bool   // See Entry.NoRetry.
 	IsCheck             bool   // The run is a manual poll without a firing, and its answer was "not yet".
+	IsTrial             bool   // See latest_result.go.
 	Request             uint64 // See Work.Request.
 	Inferred            bool   // Another node wrote the record from an outcome, so its times are estimates.
 

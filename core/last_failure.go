@@ -1,7 +1,5 @@
 package core
 
-import "slices"
-
 // This file implements onlyIfLastSucceeded, which reads past results from two sources. The history contains
 // the runs of all lanes, but may be out of date. State.LastFailure is always current, but covers only the runs
 // of its own state. A job is halted if either source shows a failure and no later success is known.
@@ -17,7 +15,13 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 	if !j.OnlyIfLastSucceeded {
 		return false
 	}
-	last := lastTellingRun(f.Ended, j)
+	var latest LatestResult
+	var last *Record
+	for i := range f.Ended {
+		if r := &f.Ended[i]; r.canHalt(j) && latest.Add(r) {
+			last = r
+		}
+	}
 	switch {
 	case last == nil:
 		return lastFailure != 0
@@ -30,54 +34,13 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 	return !endIsReliable || last.Ended <= lastFailure
 }
 
-// lastTellingRun returns the newest finished run whose result counts for onlyIfLastSucceeded, or nil.
-func lastTellingRun(ended []Record, j *Job) (last *Record) {
-	// These are the latest start and the latest firing of the successful runs that have been visited.
-	var successStarted, successFiring Time
-	for i := range ended {
-		r := &ended[i]
-		if j.Retry.Polls && r.RetryFollows || r.IsCheck {
-			continue
-		}
-		switch r.Result {
-		case Succeeded:
-			successStarted = max(successStarted, r.Started)
-			successFiring = max(successFiring, r.Firing)
-		case Cancelled:
-			replaced := r.Inferred && j.Concurrency == Replace
-			// The record of a halted step does count, because such records eventually push the original
-			// failure out of the recent history.
-			neverRan := r.Started == 0 && !r.Inferred && (r.Manual || r.Attempt > 1)
-			if replaced || neverRan {
-				continue
-			}
-		case Lost:
-			// A loss may be recorded long after its run, when a later run has already succeeded.
-			outdated := r.Started < successStarted
-			if r.Started == 0 {
-				outdated = max(r.Firing, r.RequestedAt) < successFiring
-			}
-			if outdated {
-				continue
-			}
-		default:
-		}
-		if !r.isForOlderFiring(ended[:i]) {
-			last = r
-		}
-	}
-	return last
-}
-
-// isForOlderFiring reports whether a person has requested the run for a firing that one of the other runs has overtaken,
-// either by starting for a later firing or by succeeding later without a firing. Such a run is not the job's latest result.
-func (r *Record) isForOlderFiring(others []Record) bool {
-	return r.Firing != 0 && r.RequestedAt != 0 && slices.ContainsFunc(others, func(other Record) bool {
-		if other.Firing == 0 {
-			return other.Result == Succeeded && other.Started > r.Firing
-		}
-		return other.Firing > r.Firing && other.Started != 0
-	})
+// canHalt reports whether a finished run counts for onlyIfLastSucceeded. The record of a halted step does, because such
+// records eventually push the original failure out of the recent history.
+func (r *Record) canHalt(j *Job) bool {
+	isPoll := j.Retry.Polls && r.RetryFollows || r.IsCheck
+	wasReplaced := r.Inferred && j.Concurrency == Replace
+	wasDropped := r.Started == 0 && !r.Inferred && (r.Manual || r.Attempt > 1)
+	return !isPoll && !(r.Result == Cancelled && (wasReplaced || wasDropped))
 }
 
 // updateLastFailure updates State.LastFailure after w has ended.
@@ -92,7 +55,7 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Kind == Manual && w.Result == Failed; mayBeCheck {
 		return // Only the run's record shows whether the poll has failed or has answered "not yet".
 	}
-	if run := (Record{Firing: r.Firing, RequestedAt: w.RequestedAt}); run.isForOlderFiring(p.in.Facts[w.Job].Ended) {
+	if !p.isLatestResult(r, w, j) {
 		return
 	}
 	at := w.EndedAt
@@ -107,4 +70,18 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 		at = 0
 	}
 	p.state.LastFailure.setWithin(p.chain, w.Job, at)
+}
+
+// isLatestResult reports whether the history lacks a newer run with a different result than that of some ended work.
+func (p *planner) isLatestResult(r *Round, w *Work, j *Job) bool {
+	if IsTrial(w.Request) {
+		return false
+	}
+	var latest LatestResult
+	for _, other := range p.in.Facts[w.Job].Ended {
+		if other.Result != w.Result && other.canHalt(j) {
+			latest.Add(&other)
+		}
+	}
+	return latest.Add(&Record{Firing: r.Firing, RequestedAt: w.RequestedAt, Attempt: w.Attempt, Started: r.earliestGrant(w), Ended: p.in.Now})
 }

@@ -34,7 +34,7 @@ const (
 // Request is an action on a chain. The JSON field names must not change, because an in-place upgrade passes
 // requests to the next version as JSON.
 type Request struct {
-	ID     uint64 // The ID is random, and is never 0.
+	ID     uint64 // See NewRequestID.
 	Action Action
 	Chain  string
 	Job    JobID

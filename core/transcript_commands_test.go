@@ -209,12 +209,15 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [and JOB] [knows TIME] [done JOB] [trial JOB] [again [with]] [JOB=RESULT[@[ASKED]]]...].
+// parseRequest reads ACTION JOB [FIRING [if-not-repeated] [and JOB] [knows TIME] [done JOB] [trial JOB] [again [with]] [as-trial] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: JobID(args[1]), At: w.now, Again: slices.Contains(args, "again")}
 	if args[0] == "repair" {
 		q.Action, q.Again, q.IsRepair = Backfill, true, true
+	}
+	if last := len(args) - 1; args[last] == "as-trial" {
+		q.ID, args = NewRequestID(0, true), args[:last]
 	}
 	if i := slices.Index(args, "knows"); i >= 0 {
 		q.KnownUpTo = w.parseTime(args[i+1])

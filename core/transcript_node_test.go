@@ -112,7 +112,7 @@ func (n *node) ask(q Request) {
 		if c.job(q.Job) == nil {
 			continue
 		}
-		q.ID, q.Chain, q.Sources = n.newID(), c.Key, c.job(q.Job).Sources
+		q.ID, q.Chain, q.Sources = NewRequestID(4*n.newID(), IsTrial(q.ID)), c.Key, c.job(q.Job).Sources
 		if n.cutOff {
 			q.Chain = Alone.Key(name)
 		}
@@ -274,6 +274,7 @@ func (n *node) start(s Start) {
 		Record: Record{Firing: s.Firing, RequestedAt: s.RequestedAt, Attempt: s.Attempt, Started: n.now, Manual: s.Kind == Manual, Node: n.name, Request: s.Request},
 		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded, cancelTakes: j.cancelTakes,
 	}
+	r.IsTrial = IsTrial(s.Request)
 	r.ID = "run of " + formatTime(n.now) + " on " + n.name
 	if j.fails > 0 {
 		j.fails--

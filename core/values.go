@@ -36,15 +36,16 @@ const (
 // sourceOf returns the Source for a job that precedes a step.
 func (c *Chain) sourceOf(r *Round, step *Work, job JobID, facts JobFacts) Source {
 	w := c.work(r, job)
-	isFinal := func(record *Record) bool { return record.Result != 0 && !record.RetryFollows }
+	mayUse := func(record *Record) bool { return !record.IsTrial || record.RequestedAt == step.RequestedAt }
+	isFinal := func(record *Record) bool { return mayUse(record) && record.Result != 0 && !record.RetryFollows }
 	wanted := isFinal
 	switch {
 	case w == nil && c.isDisabled(job):
 		return Source{Job: job, Status: DidNotRun}
 	case w == nil && step.isScheduled() && c.lane() != Alone:
 		return Source{Job: job, Status: NotInRound}
-	case w == nil || w.mayHaveRunUnseen():
-		newest := c.newestRecord(facts, r.Firing, func(*Record) bool { return true })
+	case w == nil || w.mayHaveRunUnseen() || IsTrial(w.Request) && w.Request != step.Request:
+		newest := c.newestRecord(facts, r.Firing, mayUse)
 		if newest == nil && w == nil && c.hasFormerJob(r) {
 			return Source{Job: job, Status: NotInRound}
 		}
@@ -185,5 +186,5 @@ func (p *planner) lacksValues(q Request) bool {
 	if r == nil {
 		r = new(p.restoredRound(q))
 	}
-	return len(notArrived(p.chain.sourcesOf(r, &Work{Kind: Manual}, q.Sources, p.in.Facts))) > 0
+	return len(notArrived(p.chain.sourcesOf(r, &Work{Kind: Manual, Request: q.ID}, q.Sources, p.in.Facts))) > 0
 }

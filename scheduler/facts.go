@@ -31,7 +31,7 @@ func (r *roles) Facts(l core.Lane, job core.JobID) core.JobFacts {
 func (r *roles) factsOfRemovedJob(l core.Lane, job core.JobID) core.JobFacts {
 	name := r.plan.names().Name(job)
 	facts := core.JobFacts{Pauses: r.Pauses(name), ShutOut: r.shutOut.byJob[job], Releases: r.releases(job)}
-	r.history.VisitRuns(name, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
+	r.history.VisitRuns(name, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, outcome.ForCore(run)) })
 	return facts
 }
 
@@ -41,7 +41,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		facts.RunsHere = facts.RunsHere || active.request == nil
 	}
 	r.history.VisitRuns(e.name, r.plan.nodeFilter(e.lastJob), func(run *history.Run) {
-		record := recordOf(run)
+		record := outcome.ForCore(run)
 		if run.Outcome != "" {
 			record.NoRetry = isFinalAttempt(e.lastJob, run, e.chained())
 			facts.Ended = append(facts.Ended, record)
@@ -52,7 +52,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		facts.Running = append(facts.Running, record)
 	})
 	for _, k := range e.kept {
-		facts.Kept = append(facts.Kept, recordOf(k.Run))
+		facts.Kept = append(facts.Kept, outcome.ForCore(k.Run))
 	}
 	return facts
 }
@@ -66,16 +66,6 @@ func (r *roles) releases(job core.JobID) (releases []core.Release) {
 		}
 	}
 	return releases
-}
-
-func recordOf(run *history.Run) core.Record {
-	return core.Record{
-		ID: run.ID, Firing: millis(run.Firing), RequestedAt: millis(run.RepeatedAt), Attempt: run.Attempt,
-		Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
-		Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
-		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd, IsCheck: run.IsCheck(),
-		RetryFollows: !run.RetryAt.IsZero() || !run.PollUntil.IsZero(),
-	}
 }
 
 // contactWith returns core.Record.Contact for a run of a job on a node.

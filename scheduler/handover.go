@@ -182,7 +182,7 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	active.noRetry.Store(entry.NoRetry)
 	s.reclaim(active, entry.Left)
 	if active.run.Chain == "" { // No state tracks the run, but it may hold slots.
-		active.run = core.Run{Chain: fallbackLane.Key(id), Job: id, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+		active.run = core.Run{Chain: fallbackLane.Key(id), Job: id, Request: core.NewRequestID(uint64(2*len(s.byRun)), false), Attempt: 1}
 		s.loop.Adopt(core.Entry{Run: active.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[active.run] = active

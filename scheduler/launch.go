@@ -63,6 +63,7 @@ func (s *supervisor) granted(g core.Start) {
 	delete(s.unwanted, g.Job)
 	r := &active.record
 	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Kind == core.CatchUp
+	r.Trial = core.IsTrial(g.Request)
 	active.run, active.until = g.Run, g.NotAfter
 	active.limit = g.ContactLimit
 	if g.Firing != 0 {

@@ -83,6 +83,7 @@ func (s *manualStarts) admit(ctx context.Context, name string, q core.Request, s
 	}
 	record := history.Run{ID: newRunID(s.now()), By: Requester(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	record.Values = recordedParameters(parameters, secrets)
+	record.Trial = len(parameters) > 0 && s.plan.isTrial(e, q, record.Values)
 	if q.Action == core.Backfill && e.chained() {
 		past := s.plan.pastRound(e.chain, at)
 		q.PassedOver = past.hasPassedOver(e.job, s.hasCaughtUp())
@@ -147,7 +148,7 @@ func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, pa
 }
 
 func (s *manualStarts) submit(active *activeRun, q core.Request) {
-	q = s.requests.submit(q)
+	q = s.requests.submit(q, active.record.Trial)
 	active.request, s.runs.asked[q.ID] = &q, active
 }
 

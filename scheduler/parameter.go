@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/ledger"
@@ -48,17 +49,13 @@ func (s *manualStarts) prepareValues(ctx context.Context, name string, q core.Re
 	return secrets
 }
 
-// parametersFor returns the variables that a manual start sets. A repeat also gets the values of the run that it repeats.
+// parametersFor returns the variables that a manual start sets. A repeat also gets the firing's own values.
 func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.Request) ([]jobspec.EnvVar, error) {
 	values := make(map[string]string)
 	maps.Copy(values, parametersIn(ctx))
 	var unknown []string
 	if q.Again {
-		at := timeOf(q.Firing)
-		earlier := s.plan.valuesToRepeat(e, at)
-		if !q.IsRepair { // The command has shown these values to the user.
-			earlier = s.plan.valuesOfStart(e, at, s.plan.lastStart(e, at))
-		}
+		earlier := s.plan.valuesToRepeat(e, timeOf(q.Firing))
 		for _, p := range e.job.Parameters {
 			_, isGiven := values[p.Name]
 			value, wasSet := earlier.Set[p.Name]
@@ -77,25 +74,46 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 	return parameterValues(e.job, values, q.Firing != 0)
 }
 
-// valuesToRepeat returns the values with which a job was last started in a round, apart from trials.
-func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
-	starts := p.starts(e, at)
-	wasDue := false
-	if len(starts) > 0 && e.chain != nil {
-		records := p.recordsOf(e.chain)
-		wasDue = records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused })
+// isTrial reports whether a manual start with some values is a trial.
+func (p *jobTable) isTrial(e *trackedJob, q core.Request, values *history.RunValues) bool {
+	at := timeOf(q.Firing)
+	if q.Action == core.StartJob { // The start stands in for the newest firing, unless the job is never due.
+		return !e.job.Schedule.Manual() && !ledger.HasOwnValues(e.job, values, p.ownStart(e, p.lastFiringRun(e)))
 	}
-	var last *history.Run
-	if own := ledger.OwnRuns(e.job, starts, wasDue); len(own) > 0 {
-		last = own[len(own)-1]
-	}
-	return p.valuesOfStart(e, at, last)
+	earlier := p.ownStart(e, at)
+	beginsRound := earlier == nil && !e.job.IsStep() && !p.wasDue(e, at)
+	return !beginsRound && !ledger.HasOwnValues(e.job, values, earlier)
 }
 
-// valuesOfStart returns the values of a job's start in a round. last is nil if the job has no such record.
-func (p *jobTable) valuesOfStart(e *trackedJob, at time.Time, last *history.Run) *history.RunValues {
+// lastFiringRun returns the newest firing for which a job has a recent run, or the zero time.
+func (p *jobTable) lastFiringRun(e *trackedJob) (newest time.Time) {
+	p.history.VisitRuns(e.name, p.nodeFilter(e.job), func(r *history.Run) { newest = timing.Later(newest, r.Firing) })
+	return newest
+}
+
+// wasDue reports whether a firing is on record as missed, or as skipped although its work was needed.
+func (p *jobTable) wasDue(e *trackedJob, at time.Time) bool {
+	records := p.recordsOf(e.chain)
+	return records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused })
+}
+
+// ownStart returns the last start of a job for a firing that was not a trial, or nil.
+func (p *jobTable) ownStart(e *trackedJob, at time.Time) *history.Run {
+	starts := p.starts(e, at)
+	if at.IsZero() || len(starts) == 0 || e.chain == nil {
+		return nil
+	}
+	if own := ledger.OwnRuns(e.job, starts, p.wasDue(e, at)); len(own) > 0 {
+		return own[len(own)-1]
+	}
+	return nil
+}
+
+// valuesToRepeat returns the values with which a job was last started in a round, apart from trials.
+func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
+	last := p.ownStart(e, at)
 	newest := p.history.Attempt(e.name, at, p.nodeFilter(e.job))
-	isInferredRepeat := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero()
+	isInferredRepeat := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero() && !newest.Trial
 	startIsUnrecorded := isInferredRepeat && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))
 	switch {
 	case startIsUnrecorded, last == nil && beganManualRound(e.job, at):

@@ -136,7 +136,7 @@ func (r *reboots) fire(e *trackedJob) {
 	}
 	delete(r.pending, e.name)
 	// The request is dated far in the future, so that it never expires.
-	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.id, At: math.MaxInt64 / 2})
+	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.id, At: math.MaxInt64 / 2}, false)
 	r.fired[q.ID] = e.name
 }
 

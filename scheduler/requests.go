@@ -30,8 +30,8 @@ type decision struct {
 }
 
 // submit sets a request's ID and time and passes it to the loop.
-func (r *requests) submit(q core.Request) core.Request {
-	q.ID = rand.Uint64() | 1 //nolint:gosec // it only has to be unique
+func (r *requests) submit(q core.Request, isTrial bool) core.Request {
+	q.ID = core.NewRequestID(rand.Uint64(), isTrial) //nolint:gosec // it only has to be unique
 	q.At = cmp.Or(q.At, millis(r.now()))
 	r.loop.Submit(q)
 	r.wakeLoop()
@@ -40,7 +40,7 @@ func (r *requests) submit(q core.Request) core.Request {
 
 // await submits the request of a decision, and returns its reply. It releases mu temporarily.
 func (r *requests) await(ctx context.Context, q core.Request, v *decision) core.Reply {
-	q = r.submit(q)
+	q = r.submit(q, false)
 	r.decisions[q.ID] = v
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
 	defer cancel()

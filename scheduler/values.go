@@ -82,6 +82,9 @@ func (s *supervisor) inheritValues(active *activeRun, g core.Start) (history.Run
 	e, job := active.tracked, active.job
 	last := s.plan.lastStart(e, active.record.Firing)
 	continuesStart := last != nil && last.RepeatedAt.Equal(active.record.RepeatedAt)
+	if !continuesStart {
+		last = s.plan.ownStart(e, active.record.Firing)
+	}
 	var earlier history.RunValues
 	switch {
 	case job.Poll != nil && g.Attempt > 1 && !continuesStart:

@@ -32,6 +32,7 @@ func Run(r history.Run) api.Run {
 		By:         r.By,
 		Notes:      r.Notes,
 		Version:    r.Version,
+		Trial:      r.Trial,
 
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,

@@ -87,7 +87,7 @@ func (e *evaluator) lastResult() time.Time {
 		failedForGood := run.Outcome == history.Failure && run.RetryAt.IsZero() || run.IsDroppedRetry() || dismissals.HasRun(run)
 		polled := e.Definition.Sensor && run.Outcome == history.Failure
 		switch {
-		case run.Outcome != history.Success && !failedForGood && !polled:
+		case run.Trial, run.Outcome != history.Success && !failedForGood && !polled:
 		case run.IsBackfill() && !polled:
 			last = e.latest(last, run.Firing)
 		case !wallclock.Misdated(e.Clock.Adjust(run.FinishedAt), e.now):

@@ -19,7 +19,11 @@ func (s subject) failing() []condition {
 		Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
 		Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix,
 	}}
-	f.advise(s.runOn("", valuesOf(cmp.Or(s.LastRun, new(api.Run)).Values)...))
+	var values []string
+	if last := s.LastRun; last != nil && !last.Trial {
+		values = valuesOf(last.Values)
+	}
+	f.advise(s.runOn("", values...))
 	return []condition{f}
 }
 

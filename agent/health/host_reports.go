@@ -30,10 +30,10 @@ func (e *evaluator) addReports() {
 	}
 }
 
-// hasSucceededSince reports whether a host has a success after an instant, other than for a past firing.
+// hasSucceededSince reports whether a host has a success that overtakes a firing, or a start without a firing.
 func (e *evaluator) hasSucceededSince(host string, at time.Time) bool {
 	return slices.ContainsFunc(e.Runs, func(run *history.Run) bool {
-		return run.Node == host && succeeded(run) && !run.IsBackfill() && run.FinishedAt.After(at)
+		return run.Node == host && succeeded(run) && !run.IsBackfill() && !run.Trial && cmp.Or(run.Firing, run.StartedAt).After(at)
 	})
 }
 
@@ -53,7 +53,7 @@ func (e *evaluator) addReportedFailure(p *Place) {
 	switch {
 	case e.dismissalsOn(p.Name).Find(run.Firing.Time, run.FinishedAt.Time) != nil:
 		e.results.Dismissed = append(e.results.Dismissed, p.Name)
-	case !hasRecord && !e.hasSucceededSince(p.Name, run.FinishedAt.Time):
+	case !hasRecord && !e.hasSucceededSince(p.Name, cmp.Or(run.Firing, run.FinishedAt).Time):
 		f := Failure{Run: *run, IsAgain: p.FailedAgain}
 		f.Work = workOf(p.FailedSince.Time, cmp.Or(run.Firing, run.FinishedAt).Time, run.Outcome == api.OutcomeLost)
 		f.Work.Firing, f.HasRun = run.Firing.Time, true

@@ -17,7 +17,7 @@ type result struct {
 
 // resultsOf returns the results of runs. It omits cancelled runs and attempts that are retried.
 func resultsOf(runs []*history.Run) (results []result) {
-	for _, r := range history.LatestLast(slices.Clone(runs)) {
+	for _, r := range runs {
 		// If a retry was dropped, the failure before it is final.
 		droppedRetry := r.Attempt > 1 && r.StartedAt.IsZero()
 		if !isRetried(r, runs) && (r.Outcome != history.Cancelled || droppedRetry) {

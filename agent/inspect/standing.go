@@ -38,18 +38,6 @@ func (in *Inspector) Standings(job *scheduler.JobStatus, node string, at time.Ti
 	return standings
 }
 
-// IsFailing reports whether one of this node's jobs has a failure or a missed firing that no later success has overtaken.
-func (in *Inspector) IsFailing(name string) bool {
-	job, exists := in.cfg.Dispatcher.Job(name)
-	if !exists {
-		return false
-	}
-	s := in.snapshot()
-	return slices.ContainsFunc(s.ledgerOf(s.sourceOn(&job, "")).entriesOf(name), func(e *ledger.Entry) bool {
-		return e.IsProblem && e.LaterSuccess == nil
-	})
-}
-
 // addStandings sets the standings of the steps in a round of one of this node's chains. If the round is before the horizon, it
 // does nothing unless withArchive is set.
 func (in *Inspector) addStandings(steps []api.Step, firing time.Time, withArchive bool) {

@@ -28,8 +28,8 @@ type jobCounts struct {
 
 func newJobCounts(bounds int) *jobCounts { return &jobCounts{buckets: make([]uint64, bounds)} }
 
-// observe counts an event of the job.
-func (c *jobCounts) observe(e scheduler.Event, bounds []float64) {
+// observe counts an event of the job. isResult says that the event's run has become the job's latest result.
+func (c *jobCounts) observe(e scheduler.Event, isResult bool, bounds []float64) {
 	switch e.Kind {
 	case scheduler.RunStarted, scheduler.StartFailed:
 		if isPoll := e.Job != nil && e.Job.Poll != nil; e.Trigger == scheduler.TriggerRetry && !isPoll {
@@ -41,6 +41,9 @@ func (c *jobCounts) observe(e scheduler.Event, bounds []float64) {
 	case scheduler.RunFinished, scheduler.RunAbandoned:
 		if e.Run != nil && !e.Run.IsPoll() {
 			c.recorded(e.Run, bounds)
+		}
+		if isResult {
+			c.updateLast(e.Run)
 		}
 		if e.Permanent {
 			c.permanent++
@@ -58,7 +61,6 @@ func (c *jobCounts) recorded(r *history.Run, bounds []float64) {
 	if i := slices.Index(countedOutcomes[:], r.Outcome); i >= 0 {
 		c.runs[i]++
 	}
-	c.updateLast(r)
 	took, ok := r.Duration()
 	if !ok {
 		return
@@ -70,7 +72,7 @@ func (c *jobCounts) recorded(r *history.Run, bounds []float64) {
 	}
 }
 
-// updateLast updates the time of the last success or failure.
+// updateLast updates the time of the last success or failure with a run that has been the job's latest result.
 func (c *jobCounts) updateLast(r *history.Run) {
 	switch {
 	case r.Outcome == history.Success && r.FinishedAt.After(c.lastSuccess):

@@ -22,6 +22,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // delayBuckets are the bounds, in seconds, of how late runs start.
@@ -37,6 +38,8 @@ type Sources struct {
 	Certificates func() []api.Certificate
 	Limits       func() map[string][]alarm.Check // by job
 	Problems     func() []health.Problem
+	// Results returns the recent runs that have been a job's latest result on a node, oldest first.
+	Results func(job *jobspec.Job, node string) []*history.Run
 }
 
 // ReportCounts provides the delivery counters of reports.
@@ -132,10 +135,11 @@ func (m *Metrics) Observe(e scheduler.Event) {
 	if e.Job == nil {
 		return
 	}
+	isResult := e.Run != nil && slices.ContainsFunc(m.Results(e.Job, e.Run.Node), func(r *history.Run) bool { return r.ID == e.Run.ID })
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, known := m.jobs[e.Job.Name]; known && e.Kind != scheduler.FiringDecided {
-		m.counts(e.Job.Name).observe(e, m.bounds)
+		m.counts(e.Job.Name).observe(e, isResult, m.bounds)
 	}
 }
 
@@ -226,15 +230,34 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	m.jobs, m.bounds = jobs, bounds
 }
 
-// Restore restores the time of each job's last success and failure from the history. newest returns nil if there is none.
-func (m *Metrics) Restore(newest func(job string, outcome history.Outcome) *history.Run) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for name := range m.jobs {
+// Restore restores the time of each job's last success and failure on this node. newest returns the newest run with an outcome,
+// which may be older than the recent runs, or nil.
+func (m *Metrics) Restore(node string, newest func(job string, outcome history.Outcome) *history.Run) {
+	for _, job := range m.Config().Jobs {
 		for _, outcome := range []history.Outcome{history.Success, history.Failure} {
-			if r := newest(name, outcome); r != nil {
-				m.counts(name).updateLast(r)
+			r := newest(job.Name, outcome)
+			if r == nil {
+				continue
+			}
+			if r = lastResult(m.Results(job, node), r); r != nil {
+				m.mu.Lock()
+				m.counts(job.Name).updateLast(r)
+				m.mu.Unlock()
 			}
 		}
 	}
+}
+
+// lastResult returns the newest of some results that has the outcome of a run, and is not newer than that run. If the results
+// do not reach back that far, it returns the run, unless a user has requested it for a firing or as a trial.
+func lastResult(results []*history.Run, run *history.Run) *history.Run {
+	for _, r := range slices.Backward(results) {
+		if r.Outcome == run.Outcome && !r.FinishedAt.After(run.FinishedAt) {
+			return r
+		}
+	}
+	if run.Trial || run.IsBackfill() {
+		return nil
+	}
+	return run
 }

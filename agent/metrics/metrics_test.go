@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
@@ -28,6 +31,7 @@ var nothing = Sources{
 	Reports:      noReports{},
 	Certificates: func() []api.Certificate { return nil },
 	Limits:       func() map[string][]alarm.Check { return nil },
+	Results:      func(*jobspec.Job, string) []*history.Run { return nil },
 }
 
 type noReports struct{}
@@ -63,13 +67,30 @@ func TestJobCounts(t *testing.T) {
 		{Kind: scheduler.FiringMissed, Missed: &history.Missed{Code: "no-quorum"}},
 		{Kind: scheduler.FiringDecided, Decision: &scheduler.Decided{}},
 	} {
-		c.observe(e, bounds)
+		c.observe(e, e.Run != nil, bounds)
 	}
 	got := fmt.Sprint(c.runs, c.retries, c.permanent, c.startFailures, c.missed, c.buckets, c.timed, c.duration, c.lastSuccess.Unix(), c.lastFailure.Unix())
 	want := fmt.Sprint([3]uint64{2, 2, 1}, 2, 1, 1, map[string]uint64{"late": 2, "no-quorum": 1}, []uint64{2, 1}, 4, 61.5, 1000, 1060)
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+}
+
+func TestLastSuccessIsThatOfALatestResult(t *testing.T) {
+	job := &jobspec.Job{Name: "j"}
+	result := &history.Run{ID: "result", Outcome: history.Success, FinishedAt: time.Unix(1000, 0)}
+	backfill := &history.Run{ID: "backfill", Outcome: history.Success, FinishedAt: time.Unix(2000, 0), Firing: time.Unix(1, 0), Backfill: true}
+	sources := nothing
+	sources.Config = func() *config.Config { return &config.Config{Jobs: []*jobspec.Job{job}} }
+	sources.Results = func(*jobspec.Job, string) []*history.Run { return []*history.Run{result} }
+	m, err := New(time.Now(), sources)
+	require.NoError(t, err)
+	m.Apply(sources.Config(), func(string) bool { return false })
+
+	m.Restore("a", func(string, history.Outcome) *history.Run { return backfill })
+	assert.Equal(t, result.FinishedAt, m.jobs["j"].lastSuccess, "last success after a restart")
+	m.Observe(scheduler.Event{Kind: scheduler.RunFinished, Job: job, Run: backfill})
+	assert.Equal(t, result.FinishedAt, m.jobs["j"].lastSuccess, "last success after a backfill")
 }
 
 // The job series of a scrape match byte for byte.

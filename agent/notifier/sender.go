@@ -27,8 +27,6 @@ type Sender struct {
 	Durable  bool // History survives a restart
 	// NextAttempt is scheduler.Chains.NextAttempt.
 	NextAttempt func(*history.Run) time.Time
-	// IsFailing is inspect.Inspector.IsFailing. It may be nil.
-	IsFailing func(job string) bool
 
 	// preview, unless it is nil, gets the reports of runs in place of their receivers.
 	preview func(*report.Hooks, *report.Report)
@@ -94,7 +92,7 @@ func (r Sender) finished(e scheduler.Event) {
 	}
 	switch e.Run.Outcome {
 	case history.Success:
-		if r.leavesFailureOpen(e.Run) {
+		if r.isFailingAfter(e) {
 			r.send(report.OnSuccess, withoutPagerDuty(e.Job.OnSuccess), e, receipt)
 			return
 		}
@@ -105,12 +103,6 @@ func (r Sender) finished(e scheduler.Event) {
 			r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 		}
 	}
-}
-
-// leavesFailureOpen reports whether a success must not end the job's alerts, as after a backfill of an older firing or a trial.
-func (r Sender) leavesFailureOpen(run *history.Run) bool {
-	isScheduled := !run.Firing.IsZero() && !run.IsBackfill()
-	return !isScheduled && r.IsFailing != nil && r.IsFailing(run.Job)
 }
 
 func withoutPagerDuty(hooks *report.Hooks) *report.Hooks {
@@ -125,8 +117,14 @@ func withoutPagerDuty(hooks *report.Hooks) *report.Hooks {
 // sendFinal sends the result of the last attempt, which also goes to Healthchecks.
 func (r Sender) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
 	r.send(hook, hooks, e, receipt)
-	if e.Job.Healthchecks != nil {
-		r.send(hook, &report.Hooks{Healthchecks: e.Job.Healthchecks}, e, receipt)
+	switch monitor := (&report.Hooks{Healthchecks: e.Job.Healthchecks}); {
+	case e.Job.Healthchecks == nil:
+	case hook == report.OnSuccess || r.isFailingAfter(e):
+		r.send(hook, monitor, e, receipt)
+	default: // The monitor would take a start without an end for a failure.
+		out := r.about(report.OnSuccess, e.Job)
+		out.Success, out.RunID = true, e.RunID
+		r.Reporter.Report(monitor, out)
 	}
 }
 

@@ -105,6 +105,9 @@ type Run struct {
 	RepeatedAt time.Time `json:"repeat,omitzero"`
 	// Backfill is set if a user requested the firing on the condition that it has not run yet.
 	Backfill bool `json:"backfill,omitempty"`
+	// Trial is set for a run with values other than the firing's own, and for the steps that such a run has started. Records
+	// from before version 0.13 lack it.
+	Trial bool `json:"trial,omitempty"`
 
 	// Process and Token are set while the run is in progress. Process lets a later agent adopt the run, and Token is
 	// the fencing token of the firing.

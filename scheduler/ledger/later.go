@@ -1,15 +1,15 @@
 package ledger
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // The onMissed setting of a chain's first job decides what ends the problem of an undone firing:
@@ -78,11 +78,16 @@ func (c *Chain) laterSuccess(e *Entry) *history.Run {
 	i, _ := slices.BinarySearchFunc(all, since.Add(time.Nanosecond), func(s success, at time.Time) int { return s.at.Compare(at) })
 	for _, s := range all[i:] {
 		// A manual run does not overtake a round with several jobs, because it does not start the later steps.
-		if !s.Firing.IsZero() || !e.HasFiring || len(c.Jobs) == 1 && e.Job.hasOwnValues(s.Run, e.Run) {
+		if !s.Firing.IsZero() || !e.HasFiring || len(c.Jobs) == 1 && e.Job.standsIn(s.Run, e.Run) {
 			return s.Run
 		}
 	}
 	return nil
+}
+
+// standsIn reports whether a run without a firing had the own values of a firing. last is as in HasOwnValues.
+func (j *Job) standsIn(run, last *history.Run) bool {
+	return !run.Trial && j.hasOwnValues(run.Values, last)
 }
 
 // judgeProblem sets Entry.IsProblem. It also sets LaterSuccess for the pending entries and for those without a firing, which
@@ -125,24 +130,18 @@ func (e *Entry) WasProblem() bool {
 	return isOpen && !isIntended && !e.IsProblem && e.LaterSuccess != nil
 }
 
-// Results returns those runs of a job that were its latest result when they ended. It omits trials, and the runs that a user
-// has requested for a firing that a newer firing or a success without a firing has overtaken. The runs must be sorted by their
-// end times.
+// Results returns those runs of a job that were its latest result when they ended; see core.LatestResult. The runs must be
+// sorted by their end times.
 func Results(job *jobspec.Job, runs []*history.Run) []*history.Run {
-	if !slices.ContainsFunc(runs, (*history.Run).IsBackfill) {
-		return runs
+	j := &Job{Job: job, Runs: runs}
+	if slices.ContainsFunc(runs, (*history.Run).IsBackfill) {
+		j.runs = make(map[int64][]*history.Run)
+		j.indexRuns()
 	}
-	j := &Job{Job: job, Runs: runs, runs: make(map[int64][]*history.Run)}
-	j.indexRuns()
-	var newest time.Time
-	return slices.DeleteFunc(slices.Clone(runs), func(run *history.Run) bool {
-		at := cmp.Or(run.Firing, Began(run))
-		if run.IsBackfill() && (at.Before(newest) || !j.isOwn(run)) {
-			return true
-		}
-		if run.Outcome == history.Success || !run.Firing.IsZero() { // A repair still counts after a failed manual run.
-			newest = timing.Later(newest, at)
-		}
-		return false
+	var latest core.LatestResult
+	return slices.DeleteFunc(history.LatestLast(slices.Clone(runs)), func(run *history.Run) bool {
+		record := outcome.ForCore(run)
+		record.IsTrial = run.Trial || run.IsBackfill() && !j.isOwn(run)
+		return !latest.Add(&record)
 	})
 }

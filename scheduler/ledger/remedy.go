@@ -70,7 +70,7 @@ func (c *Chain) mayBeDoneByHand(e *Entry) bool {
 		return false
 	}
 	next := c.schedule().next(e.First)
-	return (next.IsZero() || next.After(run.StartedAt)) && e.Job.hasOwnValues(run, e.Run)
+	return (next.IsZero() || next.After(run.StartedAt)) && e.Job.standsIn(run, e.Run)
 }
 
 // valuesRemedy returns Supply if the recorded values of the entry's failure cannot be used again, and otherwise Repair.

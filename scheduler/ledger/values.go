@@ -10,7 +10,8 @@ import (
 
 // A firing is done only when it has succeeded with its own values. These are the defaults of its parameters and the values
 // that it has received from earlier jobs. For a round that a person has started, they also include the values that the person
-// has set. A run with different values is a trial.
+// has set. A run with different values is a trial. The scheduler decides that when it admits the run, and sets history.Run.Trial.
+// The rules are applied again to the records without that flag, which an earlier version may have written.
 
 // OwnRuns returns the runs of a job for one firing that are not trials, oldest attempt first. wasDue says that the firing was
 // recorded as missed or as skipped by a pause, so that its first run does not define its values.
@@ -37,8 +38,8 @@ func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trial
 	for _, run := range runs {
 		inSameRepeat := func(trial *history.Run) bool { return trial.RepeatedAt.Equal(run.RepeatedAt) }
 		beginsRound := earlier == nil && !j.IsStep() && !wasDue
-		isOwn := run.RepeatedAt.IsZero() || beginsRound || j.hasOwnValues(run, earlier)
-		if isOwn && !slices.ContainsFunc(earlierTrials, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
+		isOwn := run.RepeatedAt.IsZero() || beginsRound || j.hasOwnValues(run.Values, earlier)
+		if isOwn && !run.Trial && !slices.ContainsFunc(earlierTrials, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
 			own = append(own, run)
 			if earlier == nil || run.Values != nil { // An inferred record has no values.
 				earlier = run
@@ -50,22 +51,26 @@ func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trial
 	return own, trials
 }
 
-// hasOwnValues reports whether each value that a user has set for a run either equals the firing's value, or supplies a value
-// that the firing lacks. earlier is the firing's previous run that was not a trial, or nil.
-func (j *Job) hasOwnValues(run, earlier *history.Run) bool {
-	if run.Values == nil {
+// HasOwnValues reports whether each value that a user has set for a run either equals the firing's value, or supplies a value
+// that the firing lacks. earlier is the firing's previous run that was not a trial. Both values and earlier may be nil.
+func HasOwnValues(job *jobspec.Job, values *history.RunValues, earlier *history.Run) bool {
+	return (&Job{Job: job}).hasOwnValues(values, earlier)
+}
+
+func (j *Job) hasOwnValues(values *history.RunValues, earlier *history.Run) bool {
+	if values == nil {
 		return true
 	}
 	before := new(history.RunValues)
 	if earlier != nil {
 		before = earlier.RecordedValues()
 	}
-	for name, value := range run.Values.Set {
+	for name, value := range values.Set {
 		if known, has := j.valueIn(before, name); (!has || value != known) && !j.lacksValue(before, name) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(run.Values.Unknown, func(name string) bool { return !j.lacksValue(before, name) })
+	return !slices.ContainsFunc(values.Unknown, func(name string) bool { return !j.lacksValue(before, name) })
 }
 
 // valueIn returns the value that a parameter had in a run.

@@ -48,7 +48,7 @@ func (in *Input) newRun(trigger Trigger) *history.Run {
 	}
 	return &history.Run{
 		ID: in.NewID, Job: in.Job.Name, HostJob: in.Job.HostJob, EntryID: in.Job.EntryID, Trigger: string(trigger),
-		Firing: in.Firing.UTC(), RepeatedAt: repeat, Attempt: in.Attempt,
+		Firing: in.Firing.UTC(), RepeatedAt: repeat, Attempt: in.Attempt, Trial: core.IsTrial(in.Request),
 	}
 }
 
@@ -65,4 +65,15 @@ func ResultOf(o history.Outcome) core.Result {
 		return core.Lost
 	}
 	return 0
+}
+
+// ForCore returns the parts of a record that the core reads.
+func ForCore(run *history.Run) core.Record {
+	return core.Record{
+		ID: run.ID, Firing: core.TimeOf(run.Firing), RequestedAt: core.TimeOf(run.RepeatedAt), Attempt: run.Attempt,
+		Started: core.TimeOf(run.StartedAt), Ended: core.TimeOf(run.FinishedAt), Result: ResultOf(run.Outcome),
+		Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: core.TimeOf(run.AloneSince),
+		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd, IsCheck: run.IsCheck(), IsTrial: run.Trial,
+		RetryFollows: !run.RetryAt.IsZero() || !run.PollUntil.IsZero(),
+	}
 }

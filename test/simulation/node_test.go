@@ -329,7 +329,7 @@ func (a *agent) start(e core.Start) {
 	p := &process{Entry: e.Entry, kind: e.Kind, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
 	p.record = core.Record{
 		Firing: e.Firing, RequestedAt: e.RequestedAt, Request: e.Request, Attempt: e.Attempt,
-		Started: a.now(), Manual: e.Kind == core.Manual, Node: a.name,
+		Started: a.now(), Manual: e.Kind == core.Manual, Node: a.name, IsTrial: core.IsTrial(e.Request),
 	}
 	if core.LaneOf(e.Chain) == core.Alone {
 		p.record.AloneSince = a.fallbacks[e.Job].AloneSince(a.loop, e)

@@ -80,7 +80,7 @@ func (n *node) submit(q core.Request) {
 		return
 	}
 	a := n.agent
-	q.ID, q.Chain, q.At = uint64(n.next()), n.keyOf(n.chainOf[q.Job]), n.now()
+	q.ID, q.Chain, q.At = core.NewRequestID(4*uint64(n.next()), core.IsTrial(q.ID)), n.keyOf(n.chainOf[q.Job]), n.now()
 	if c := n.chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
 		q.Ended = make(map[core.JobID]core.Result)
 		for _, j := range c.jobs {

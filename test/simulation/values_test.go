@@ -26,14 +26,16 @@ func (s jobSet) withPipeline() jobSet {
 	)))
 }
 
-// retryPipeline repeats recent rounds of that chain from any of its jobs, while the faults last.
+// retryPipeline repeats recent rounds of that chain from any of its jobs, while the faults last. Some repeats are trials.
 func (w *world) retryPipeline() {
 	if !w.faulty {
 		return
 	}
 	c, n := w.chainOf["await"], w.member()
 	round := every(c.periods[0]).Prev(n.now() - w.upTo(12_000))
-	n.submit(core.Request{Action: core.Backfill, Job: c.jobs[w.rand.IntN(len(c.jobs))].ID, Firing: round, Again: true})
+	q := core.Request{Action: core.Backfill, Job: c.jobs[w.rand.IntN(len(c.jobs))].ID, Firing: round, Again: true}
+	q.ID = core.NewRequestID(0, w.oneIn(4))
+	n.submit(q)
 	w.after(w.upTo(2000), nil, w.retryPipeline)
 }
 
@@ -48,7 +50,7 @@ func (n *node) describeValues(q *core.Request) {
 		}
 		q.Ended[j.ID] = core.Missed
 		for _, p := range n.processes {
-			isKnown := p.Job == j.ID && p.Firing == q.Firing && p.arrived[n.index].end != 0
+			isKnown := p.Job == j.ID && p.Firing == q.Firing && p.arrived[n.index].end != 0 && !core.IsTrial(p.Request)
 			if isKnown && p.RequestedAt >= repeated {
 				q.Ended[j.ID], q.EndedRequestedAt[j.ID], repeated = p.result, p.RequestedAt, p.RequestedAt
 			}
@@ -56,10 +58,10 @@ func (n *node) describeValues(q *core.Request) {
 	}
 }
 
-// lastAttempt returns the process of a job that was granted last in a round, or nil.
-func (w *world) lastAttempt(job core.JobID, firing Time) (last *process) {
+// lastAttempt returns the process of a job that was granted last in a round and that counts, or nil.
+func (w *world) lastAttempt(job core.JobID, firing Time, counts func(*process) bool) (last *process) {
 	for _, p := range w.processes {
-		if p.Job == job && p.Firing == firing && (last == nil || p.Token > last.Token) {
+		if p.Job == job && p.Firing == firing && counts(p) && (last == nil || p.Token > last.Token) {
 			last = p
 		}
 	}
@@ -71,7 +73,10 @@ func (w *world) lastAttempt(job core.JobID, firing Time) (last *process) {
 func (w *world) checkValues(e core.Start) (starts bool) {
 	starts = true
 	for _, source := range e.Sources {
-		last := w.lastAttempt(source.Job, e.Firing)
+		isOfOtherTrial := func(p *process) bool { return core.IsTrial(p.Request) && p.Request != e.Request }
+		trial := w.lastAttempt(source.Job, e.Firing, func(p *process) bool { return isOfOtherTrial(p) && recordID(p) == source.Record })
+		w.check(trial == nil, "value of a trial", []any{e.Run, source})
+		last := w.lastAttempt(source.Job, e.Firing, func(p *process) bool { return !isOfOtherTrial(p) })
 		switch source.Status {
 		case core.Recorded:
 			isLast := last != nil && source.Record == recordID(last)
@@ -119,7 +124,7 @@ func (w *world) finishPolls() {
 		next := p.Run
 		next.Attempt++
 		_, hasOutcome := w.outcomes[next]
-		isRepeated := w.lastAttempt(p.Job, p.Firing) != p
+		isRepeated := w.lastAttempt(p.Job, p.Firing, func(*process) bool { return true }) != p
 		w.check(hasOutcome || isRepeated || w.outcomes[p.Run].Result == core.Lost, "polling ended without a report", p.Run)
 	}
 }
