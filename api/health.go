@@ -55,7 +55,9 @@ const (
 	// CodeUndone is used with ConditionMissed. The job has onMissed: run-all and has succeeded again, but earlier firings are
 	// still undone.
 	CodeUndone = "undone"
-	// CodeUndoneForgotten is used only in onProblem, with KindTrouble. Retention has deleted the record of such a firing.
+	// CodeUndoneForgotten is sent only by version 0.12, once retention has deleted the record of such a firing.
+	//
+	// Deprecated: The firing now remains a problem with CodeUndone.
 	CodeUndoneForgotten = "undone-forgotten"
 	// CodeJobRemoved is used only in onProblem, for a run that has failed after its job was removed or renamed.
 	CodeJobRemoved = "job-removed"

@@ -74,6 +74,8 @@ type Lease struct {
 	Others []Candidate
 	// Silent are the nodes whose regular heartbeats have ended without a clean stop, sorted by name.
 	Silent []Candidate
+	// Stopped are the other nodes that have stopped cleanly, and are neither removed nor expired, sorted by name.
+	Stopped []Candidate
 	// Differing names the live nodes, this one included, whose job-set ID is not the leader's. It is sorted.
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
@@ -84,6 +86,12 @@ type Lease struct {
 	// is set if this node gives up its jobs because of these offsets.
 	ClockOffsets []ClockOffset
 	WrongClock   bool
+}
+
+// HasForgotten reports whether the store has given up a different node, or does not know it.
+func (l *Lease) HasForgotten(node string) bool {
+	isKnown := slices.ContainsFunc(slices.Concat(l.Others, l.Silent, l.Stopped), func(c Candidate) bool { return c.NodeName == node })
+	return l.Fresh && !isKnown && (len(l.Candidates) > 0 || slices.Contains(l.Expired, node)) // Without candidates, the heartbeats may be unread.
 }
 
 // IsSilent reports whether a node is among Silent.

@@ -23,9 +23,18 @@ func (m *Manager) SetDrained(nodes []string) {
 func (m *Manager) candidate() bool { return m.phase == running && !m.presence.yields && !m.releasing }
 
 // others returns election.Lease.Others.
-func (p *presence) others(me string) (nodes []election.Candidate) {
+func (p *presence) others(me string) []election.Candidate {
+	return p.othersWith(me, func(b seenBeat) bool { return b.Phase == running })
+}
+
+// stopped returns election.Lease.Stopped. It includes the nodes that are about to stop.
+func (p *presence) stopped(me string) []election.Candidate {
+	return p.othersWith(me, func(b seenBeat) bool { return b.Phase != running && !b.Removed && !b.expired })
+}
+
+func (p *presence) othersWith(me string, matches func(seenBeat) bool) (nodes []election.Candidate) {
 	for node, b := range p.beats {
-		if node != me && b.Phase == running {
+		if node != me && matches(b) {
 			nodes = append(nodes, election.Candidate{NodeName: node, Tags: b.Tags, WrongClock: b.WrongClock})
 		}
 	}

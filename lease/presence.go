@@ -142,6 +142,7 @@ func (m *Manager) updatePresence(l *election.Lease, now time.Duration) (changed 
 		l.Silent = p.silent(me, heard)
 	}
 	m.expireNodes(l, heard, now)
+	l.Stopped = slices.DeleteFunc(p.stopped(me), func(c election.Candidate) bool { return l.IsSilent(c.NodeName) })
 
 	yields := l.WrongClock || p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0)
 	if yields != p.yields {

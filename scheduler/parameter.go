@@ -38,8 +38,8 @@ func (s *manualStarts) prepareValues(ctx context.Context, name string, q core.Re
 	}
 	job := e.job
 	hasParameters := len(job.Parameters) > 0
-	repeatsStep := q.Again && e.chained()
-	if q.Action == core.Backfill && (hasParameters || repeatsStep) {
+	needsRecords := q.Again && (e.chained() || !firesAt(job, timeOf(q.Firing)))
+	if q.Action == core.Backfill && (hasParameters || needsRecords) {
 		s.runs.recallRound(ctx, name, timeOf(q.Firing))
 	}
 	if !hasParameters {
@@ -94,7 +94,7 @@ func (p *jobTable) lastFiringRun(e *trackedJob) (newest time.Time) {
 // wasDue reports whether a firing is on record as missed, or as skipped although its work was needed.
 func (p *jobTable) wasDue(e *trackedJob, at time.Time) bool {
 	records := p.recordsOf(e.chain)
-	return records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused })
+	return records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused || s.Code == CodeLastFailed })
 }
 
 // ownStart returns the last start of a job for a firing that was not a trial, or nil.

@@ -246,7 +246,7 @@ func (s *sender) ownMiss(m *history.Missed) bool {
 
 // ownAlarm allows the checks of the worker's jobs on its host, and those for all hosts of the jobs whose states it has.
 func (s *sender) ownAlarm(a *history.Alarm) bool {
-	a.Subject = history.AlarmSubject{}
+	a.Subject, a.Mark = history.AlarmSubject{}, ""
 	bound(a)
 	if now := time.Now(); a.At.After(now.Add(election.ClockSkew)) {
 		a.At = now // It would never expire.

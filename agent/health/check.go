@@ -97,6 +97,17 @@ func (s subject) inhibitedBy(c *condition) (checks []Check) {
 	return append(checks, s.unknown(api.ConditionOverdue, c.Node, api.CodeNoSuccess))
 }
 
+// unknownWhileAway returns the unknown checks of a host that does not answer. A dismissal still ends the problem of a result.
+func (s subject) unknownWhileAway(host string) []Check {
+	checks := UnknownOnHost(s.nameInKeys(), host)
+	if !slices.Contains(s.Dismissed, host) {
+		return checks
+	}
+	return slices.DeleteFunc(checks, func(c Check) bool {
+		return c.Key == Key(api.ConditionFailing, s.nameInKeys(), host) || c.Key == Key(api.ConditionMissed, s.nameInKeys(), host)
+	})
+}
+
 // undecidable returns an unknown check for each problem that could still exist although this node
 // does not see it. It also returns passing checks, which are exceptions to those unknown checks.
 func (s subject) undecidable() (checks []Check) {
@@ -129,7 +140,7 @@ func (s subject) undecidable() (checks []Check) {
 	isPaused := s.Pause != nil || len(s.PausedOn) > 0
 	for _, p := range s.Places {
 		if p.Down && s.PerHost {
-			checks = append(checks, UnknownOnHost(s.nameInKeys(), p.Name)...)
+			checks = append(checks, s.unknownWhileAway(p.Name)...)
 		}
 		if isPaused {
 			checks = append(checks, s.unknown(api.ConditionOverdue, p.Name, api.CodeNoSuccess))

@@ -22,6 +22,9 @@ func (e *evaluator) outstanding() *Outstanding {
 	if hang := e.hangingPoll(); hang != nil || e.keepsPolling() {
 		return hang
 	}
+	if backlog := e.lastingBacklog(); backlog != nil {
+		return backlog
+	}
 	since := e.latest(e.lastResult(), e.watchedSince())
 	firing, due := e.firstDue(since)
 	if firing.IsZero() || due.After(e.now) {

@@ -17,13 +17,16 @@ const (
 	EndDismissed Ending = "dismissed"
 	EndDisabled  Ending = "disabled"
 	EndRemoved   Ending = "removed"
-	EndMoved     Ending = "moved" // The job still exists, but not on the host that had the problem.
+	EndMoved     Ending = "moved"     // The job still exists, but not on the host that had the problem.
+	EndHostGone  Ending = "host-gone" // The host that had the problem is no longer a member.
 	EndPaused    Ending = "paused"
 	EndReplaced  Ending = "replaced" // The problem continues, and newer alerts cover the hosts of a folded alert.
 )
 
 // JobIsGone reports whether the job will not run again where it had the problem.
-func (e Ending) JobIsGone() bool { return e == EndDisabled || e == EndRemoved || e == EndMoved }
+func (e Ending) JobIsGone() bool {
+	return e == EndDisabled || e == EndRemoved || e == EndMoved || e == EndHostGone
+}
 
 // jobStatus holds the facts about a job that EndingOf needs.
 type jobStatus struct {
@@ -63,10 +66,15 @@ func (l *List) EndingOf(p *Problem) Ending {
 	if p.Job == "" {
 		return ""
 	}
+	ending := EndRemoved
 	if job := l.jobOf(p); job != nil {
-		return job.ending(p)
+		ending = job.ending(p)
 	}
-	return EndRemoved
+	isOfHost := ending == EndMoved || ending == EndRemoved && strings.Contains(p.Key, keySeparator+p.Node)
+	if isOfHost && p.Node != "" && len(l.hosts) > 0 && l.endingOfMissingHost(p.Node) == EndHostLeft {
+		return EndHostGone
+	}
+	return ending
 }
 
 // LeftUndone says which firings of a problem that has ended are still undone, and how to repair them. It returns "" if

@@ -21,13 +21,40 @@ func (e *evaluator) addReports() {
 		p := &e.Placement.Places[i]
 		e.addReportedFailure(p)
 		e.addReportedMiss(p)
-		isKnown := slices.ContainsFunc(e.results.Backlogs, func(b Backlog) bool { return b.Node == p.Name })
-		if u := p.Undone; u != nil && !isKnown {
-			work := workOf(u.First.Time, u.Last.Time, u.InDoubt)
-			work.Open.Firings = u.Count
-			e.results.Backlogs = append(e.results.Backlogs, Backlog{p.Name, work})
+		e.addReportedBacklog(p)
+	}
+}
+
+// Results returns the part of a report that stays true while its host is away.
+func (r JobReport) Results() JobReport {
+	return JobReport{Failed: r.Failed, FailedAgain: r.FailedAgain, FailedSince: r.FailedSince, Missed: r.Missed, Undone: r.Undone}
+}
+
+// HasResults reports whether a job has failed or missed firings that are a problem.
+func (r *SelfReport) HasResults() bool {
+	for _, job := range r.Jobs {
+		if job.Failed != nil || job.Missed != nil || job.Undone != nil {
+			return true
 		}
 	}
+	return false
+}
+
+func (e *evaluator) addReportedBacklog(p *Place) {
+	u := p.Undone
+	if u == nil || slices.ContainsFunc(e.results.Backlogs, func(b Backlog) bool { return b.Node == p.Name }) {
+		return
+	}
+	coversAll := func(d history.Dismissal) bool {
+		return d.Covers(u.First.Time, u.Last.Time) && d.Covers(u.Last.Time, u.Last.Time)
+	}
+	if p.Down && slices.ContainsFunc(e.dismissalsOn(p.Name), coversAll) {
+		e.results.Dismissed = append(e.results.Dismissed, p.Name)
+		return
+	}
+	work := workOf(u.First.Time, u.Last.Time, u.InDoubt)
+	work.Open.Firings = u.Count
+	e.results.Backlogs = append(e.results.Backlogs, Backlog{p.Name, work})
 }
 
 // hasSucceededSince reports whether a host has a success that overtakes a firing, or a start without a firing.

@@ -25,7 +25,10 @@ type Miss struct {
 // addMiss adds the newest missed firing among the open entries of a host, which must be sorted, oldest first. failure is the
 // entry of the host's newest failure, or nil.
 func (e *evaluator) addMiss(open []*ledger.Entry, failure *ledger.Entry) {
-	missed := slices.DeleteFunc(slices.Clone(open), func(entry *ledger.Entry) bool { return entry.Failure != nil })
+	missed := slices.DeleteFunc(slices.Clone(open), func(entry *ledger.Entry) bool {
+		// The failure that halts a job includes the firings that it has kept from running.
+		return entry.Failure != nil || failure != nil && entry.Miss.Code == scheduler.CodeLastFailed && len(e.Definition.After) == 0
+	})
 	if len(missed) == 0 {
 		return
 	}
@@ -111,6 +114,13 @@ func runNowText(firings int64) string {
 	return "To run it now"
 }
 
+func runNewestText(firings int64) string {
+	if firings > 1 {
+		return fmt.Sprintf("To begin with the newest of the %d firings", firings)
+	}
+	return runNowText(firings)
+}
+
 // undoneText names the firings of a tally.
 func undoneText(t *ledger.Tally) string {
 	if t.Firings > 1 {
@@ -156,13 +166,4 @@ func undoneOf(t ledger.Tally) *api.Undone {
 		return nil
 	}
 	return &api.Undone{First: api.At(t.First), Last: api.At(t.Last), Count: t.Firings, InDoubt: t.IsInDoubt}
-}
-
-// ForgottenFiring returns the message about an undone firing whose record has been deleted. Nothing reports that firing any more.
-func ForgottenFiring(node, job string, firing time.Time) Problem {
-	at := instantText(api.At(firing))
-	p := Trouble(api.CodeUndoneForgotten, node, "The firing of "+job+" at "+at+" was never done, and its record has been deleted", job, at)
-	p.Jobs, p.Grace, p.Past = []string{job}, 0, true
-	p.Repair = "If its work is still needed: " + lineOf(&api.Remedy{Action: api.RemedyRun, Job: job, At: api.At(firing), Again: true})
-	return p
 }

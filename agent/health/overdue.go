@@ -24,6 +24,8 @@ type Outstanding struct {
 	Grace  time.Duration `json:"grace"` // See GraceInput.
 	Cause  string        `json:"cause,omitempty"`
 	RunID  string        `json:"run,omitempty"` // RunID is set only for a run that lasts too long.
+	// IsBacklog is set if the job succeeds, but does not catch up. Firing is then the oldest one that waits.
+	IsBacklog bool `json:"backlog,omitempty"`
 }
 
 // IsOverdue reports whether the grace period has ended. o may be nil.
@@ -50,8 +52,11 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	if !o.IsOverdue(s.MinGrace) {
 		return
 	}
-	detail := "no run has succeeded since the firing of " + instantText(api.At(o.Firing)) +
-		" (grace period " + durationText(max(o.Grace, s.MinGrace)) + ")"
+	detail := "no run has succeeded since the firing of "
+	if o.IsBacklog {
+		detail = "the job has only reached the firing of "
+	}
+	detail += instantText(api.At(o.Firing)) + " (grace period " + durationText(max(o.Grace, s.MinGrace)) + ")"
 	if o.Cause != "" {
 		detail += ": " + o.Cause
 	}
@@ -86,6 +91,9 @@ func (s subject) noSuccess(node string, o *Outstanding, detail string) condition
 	f.Condition = api.Condition{Kind: api.ConditionOverdue, Code: api.CodeNoSuccess, Node: node}
 	running := slices.IndexFunc(s.RunningOn, func(r api.RunningRun) bool { return node == "" || r.Node == node })
 	switch {
+	case o.IsBacklog:
+		f.Advice = "Make the job faster, or its schedule less frequent. To see its run times"
+		f.advise(api.Remedy{Action: api.RemedyHistory, Job: s.Name, Node: s.Host})
 	case running >= 0:
 		f.Node = s.RunningOn[running].Node
 		f.RunID = s.RunningOn[running].ID

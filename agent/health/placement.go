@@ -18,13 +18,13 @@ type Placement struct {
 	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.
 	Pause *api.Pause
 
-	Places       []Place
-	Excluded     bool // The evaluating node is not among the Places.
-	Unmatched    bool // It is certain that no member matches the job's nodes setting.
-	Withheld     []api.Withheld
-	Runners      []string // A firing would go to these nodes, whether or not they have paused the job.
-	Silent       []string // These nodes have a run in progress and should answer, but do not.
-	Departed     []string // These nodes in the records have stopped, and may return under different names.
+	Places    []Place
+	Excluded  bool // The evaluating node is not among the Places.
+	Unmatched bool // It is certain that no member matches the job's nodes setting.
+	Withheld  []api.Withheld
+	Runners   []string // A firing would go to these nodes, whether or not they have paused the job.
+	Silent    []string // These nodes have a run in progress and should answer, but do not.
+
 	SteppedAside []string // These Places have wrong clocks. It is set only if no node can run the job.
 	Unavailable  string   // Unavailable says why none of the Places can own the job.
 	StateError   string   // StateError says why the shared state of the job's chain cannot be read or written.

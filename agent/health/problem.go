@@ -47,7 +47,7 @@ func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
 func (p *Problem) IsEvent() bool {
-	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved || p.Code == api.CodeFileEmptied || p.Code == api.CodeUndoneForgotten
+	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved || p.Code == api.CodeFileEmptied
 }
 
 // List is what one node knows about the problems of all nodes at one instant.

@@ -40,13 +40,14 @@ func (s subject) adviseWork(f *condition, w *Work) {
 	case action == ledger.Confirm:
 		f.Advice = "If the manual run has done the work"
 		f.advise(api.Remedy{Action: api.RemedyDismiss, Job: s.Name, Node: s.hostOf(f.Node), From: at, To: at})
-	case action == ledger.Reschedule && !w.HasRun:
+	case action == ledger.Reschedule:
 		f.Advice = "The present schedule lacks the firing, so it cannot run. To accept that"
-		f.advise(api.Remedy{Action: api.RemedyDismiss, Job: s.Name, Node: s.hostOf(f.Node), From: at, To: at})
+		f.advise(api.Remedy{Action: api.RemedyDismiss, Job: s.Name, Node: s.hostOf(f.Node), From: api.At(w.Unscheduled), To: at})
 	case action == ledger.Continue:
 		f.Advice = "To continue the round"
 		s.adviseRepeat(f, repeat)
 	case action != ledger.Repair, s.isBeyondRepair():
+		f.Advice = strings.Replace(f.Advice, runNowText(w.Open.Firings), runNewestText(w.Open.Firings), 1)
 		s.adviseRepeat(f, repeat)
 	default:
 		s.adviseRepair(f, w, repeat)

@@ -46,7 +46,7 @@ type Results struct {
 	Reassigned  bool // See mayBeReassigned.
 	// Polls lists the newest poll of each firing that is still being polled, oldest first.
 	Polls     []*history.Run
-	IsService bool // The job keeps a process alive, so its firings do not matter.
+	IsService bool // The job is declared to keep a process alive, so its firings do not matter.
 	// IsNewEntry is set for a crontab entry that has never run, and whose name earlier belonged to an entry that has run.
 	IsNewEntry bool
 	Misdated   bool // The newest run is dated in the future, and was ignored.
@@ -60,7 +60,9 @@ type Work struct {
 	Open   ledger.Tally
 	Firing time.Time // It is zero if none of the work has a firing.
 	Remedy ledger.Remedy
-	HasRun bool // The newest firing has a run.
+	// Unscheduled is the oldest firing with the remedy ledger.Reschedule, or zero.
+	Unscheduled time.Time
+	HasRun      bool // The newest firing has a run.
 	// IsBackfill is set if a user has requested the run of the newest firing.
 	IsBackfill bool
 	// IsNotNeeded is set if a later success has made the newest firing unnecessary.
@@ -73,6 +75,9 @@ type Work struct {
 // fields that describe it.
 func (w *Work) add(e *ledger.Entry, isNewest bool) {
 	w.Open.Add(e)
+	if e.Remedy.Action == ledger.Reschedule {
+		w.Unscheduled = timing.Earlier(cmp.Or(w.Unscheduled, e.First), e.First)
+	}
 	if !e.HasFiring || !isNewest && !w.Firing.IsZero() {
 		return
 	}
@@ -132,7 +137,7 @@ func (e *evaluator) evaluateResults() {
 	e.addSlowRuns()
 	e.addPolls()
 	if hasProblem := len(e.results.Failures)+len(e.results.Misses) > 0; hasProblem && !e.Chained {
-		e.results.IsService = e.recoversByStayingUp(outage{})
+		e.results.IsService = e.isDeclaredService()
 	}
 	if running := e.Entry.RunningOn; len(e.Runs) == 0 && len(running) > 0 {
 		e.results.ServiceIsUp = e.hasStayedUp(outage{node: running[0].Node})
@@ -164,13 +169,12 @@ func (e *evaluator) replaces(node string, later *history.Run) bool {
 	if !e.PerHost || node == later.Node {
 		return true
 	}
-	return slices.Contains(e.Placement.Departed, node) || slices.Contains(e.OwnRuns, later)
+	return slices.Contains(e.OwnRuns, later)
 }
 
 // actsFor reports whether a new run on runner will replace an earlier result on host. Both are node names.
 func (s subject) actsFor(runner, host string) bool {
-	isSuccessor := s.Alone || slices.Contains(s.Departed, host)
-	return !s.PerHost || runner == host || isSuccessor
+	return !s.PerHost || runner == host || s.Alone
 }
 
 // nodeOf returns the node that has recorded the result of an entry.
@@ -190,19 +194,20 @@ func (e *evaluator) readLedger(entries []*ledger.Entry) {
 	var backlog, left Backlog
 	outage := ledger.NewestOutage(entries)
 	for _, entry := range entries {
-		if entry.Failure == nil && entry.Miss == nil || e.hasRecovered(entry) {
+		hasRecord := entry.Failure != nil || entry.Miss != nil
+		if !hasRecord && entry.Cause != ledger.Unaccounted || hasRecord && e.hasRecovered(entry) {
 			continue
 		}
 		node := e.nodeOf(entry)
 		switch isOvertaken := entry.LaterSuccess != nil; {
-		case entry.IsProblem && isOvertaken:
+		case entry.IsProblem && (isOvertaken || !hasRecord):
 			backlog.Node = node
 			backlog.add(entry, true)
 		case entry.IsProblem, entry.GoesOn() && !isOvertaken && !wallclock.InFuture(entry.Failure.FinishedAt, e.now):
 			open = append(open, entry)
-		case entry.Dismissal != nil && !isOvertaken:
+		case entry.Dismissal != nil && (!isOvertaken || entry.Dismissal.Host != ""):
 			e.results.Dismissed = append(e.results.Dismissed, node)
-		case entry.WasProblem():
+		case entry.WasProblem() && hasRecord:
 			past = append(past, entry)
 			if entry.LaterSuccess == outage && entry.IsLeft() {
 				left.Node = node
@@ -361,6 +366,16 @@ func (v Verdict) Undone() map[string]history.Span {
 		periods[node] = history.Span{First: timing.Earlier(known.First, c.undone.First), Last: timing.Later(known.Last, c.undone.Last)}
 	}
 	return periods
+}
+
+// BacklogOn returns the firings of a host that are a problem although later firings have succeeded.
+func (v Verdict) BacklogOn(host string) ledger.Range {
+	for _, b := range v.Results().Backlogs {
+		if b.Node == host {
+			return ledger.Range{Span: b.Open.Span, Count: b.Open.Firings}
+		}
+	}
+	return ledger.Range{}
 }
 
 // FirstFiringOf returns the oldest firing of the open problem with a code on a node, or the zero time. node is as in Undone.

@@ -34,6 +34,7 @@ var endingTitles = map[Ending]string{
 	EndRemoved:   "was removed",
 	EndMoved:     "was removed",
 	EndPaused:    "was paused",
+	EndHostGone:  "is no longer checked, because no agent is left",
 
 	EndHostReturned: "Node HOST is back",
 	EndHostLeft:     "Node HOST is no longer a member",
@@ -69,8 +70,8 @@ var troubleTitles = map[string]titles{
 	codeSettings:          {"Node HOST has different cluster settings", "Node HOST has the same cluster settings again"},
 	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
 
-	api.CodeFileEmptied:     {"A job file on HOST has become empty", "A job file on HOST has become empty"},
-	api.CodeUndoneForgotten: {"The record of an undone firing was deleted on HOST", "The record of an undone firing was deleted on HOST"},
+	api.CodeFileEmptied: {"A job file on HOST has become empty", "A job file on HOST has become empty"},
+
 	api.CodeDatesEnd:        {"A file of excepted dates runs out on HOST", "A file of excepted dates no longer runs out on HOST"},
 	api.CodeTokenExpires:    {"A reusable token expires", "A reusable token no longer needs to be replaced"},
 	api.CodeFailsOnHost:     {"Jobs fail on HOST and succeed elsewhere", "Node HOST is no longer listed as failing its jobs"},

@@ -17,7 +17,7 @@ func (s *script) ledgers(now time.Time) (all [][]*ledger.Entry) {
 		hosts = []string{"a", "b"}
 	}
 	for _, host := range hosts {
-		c := &ledger.Chain{Now: now, Mark: s.mark}
+		c := &ledger.Chain{Now: now, Mark: ledger.Mark{From: s.mark}}
 		for _, chain := range jobspec.Chains(s.config.Jobs) {
 			if slices.Contains(chain.Members, s.status.Job) {
 				for _, job := range chain.Members {

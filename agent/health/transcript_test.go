@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -177,6 +178,8 @@ func (s *script) apply(words []string) {
 		s.details.Drains[node] = health.Drains{Active: true, Since: period.First}
 	case "undrained":
 		s.details.Drains[node] = health.Drains{Ended: []history.Span{{First: s.details.Drains[node].Since, Last: period.First}}}
+	case "owed":
+		s.status.Owed = &display.Owed{First: period.First, Count: 9}
 	case "marked":
 		s.mark = period.First
 	case "restarted":
@@ -361,6 +364,9 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 	var jobs, list health.List
 	jobs.AddJob(verdict.Checks())
 	list.SetJobs(&jobs)
+	if d.HasArg("recovery") {
+		return cmp.Or(list.LeftUndone(&health.Problem{Kind: api.ConditionFailing, Job: "j", Node: "a"}), "nothing is undone")
+	}
 	health.Silences{Active: s.silences}.Mark(list.Problems)
 
 	var lines []string

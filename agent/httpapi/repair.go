@@ -108,7 +108,7 @@ func (h *controlRoutes) dismiss(w response, r *http.Request) error {
 		First: d.First.Time, Last: d.Last.Time, UpTo: d.UpTo.Time, Manual: d.Manual, Paused: d.Paused, Note: d.Note,
 		By: cmp.Or(byActor(r, api.Action{}).Who, requesterOf(r)), At: now,
 	}
-	answer, err := h.dispatch(r, peer.RunRequest{Job: jobName(r), Dismiss: &stored})
+	answer, err := h.storeDismissal(r, &stored)
 	switch {
 	case err != nil:
 		return jobError(jobName(r), err)
@@ -117,6 +117,25 @@ func (h *controlRoutes) dismiss(w response, r *http.Request) error {
 	}
 	h.actions.logRequest(r, jobName(r))
 	return w.json(inspect.APIDismissal(jobName(r), h.local.otherNode(r), &stored))
+}
+
+// storeDismissal stores a dismissal on the node that the request names, or here if that node is away.
+func (h *controlRoutes) storeDismissal(r *http.Request, d *history.Dismissal) (api.Start, error) {
+	q := peer.RunRequest{Job: jobName(r), Dismiss: d}
+	job, exists := h.catalog.find(r, q.Job)
+	if !exists {
+		return api.Start{}, scheduler.ErrUnknownJob
+	}
+	answer := api.Start{State: api.StartStarted, Node: h.local.otherNode(r)}
+	isAway, err := h.catalog.DismissWhileAway(&job, answer.Node, *d, tokenOf(r).sees)
+	switch {
+	case !isAway:
+		return h.dispatch(r, q)
+	case errors.Is(err, inspect.ErrNotCovered):
+		return answer, bareError(http.StatusForbidden, err.Error())
+	}
+	h.actions.keep(r, runAction(q, d.At, answer), err)
+	return answer, err
 }
 
 // dismissalsOf returns api.Why.Dismissals. at is zero unless the request asks about one firing.

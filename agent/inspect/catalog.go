@@ -69,7 +69,13 @@ func (in *Inspector) Dismissals(job *scheduler.JobStatus, node string) history.D
 	if !in.local.Elects() || job.Job.ClusterPolicy == election.EveryNode {
 		records, kind = in.cfg.History.Host(node), history.HostDismissalKind
 	}
-	return history.ReadDismissals(withPredecessors(records, job).Annotations(kind, job.Job.Name))
+	list := history.ReadDismissals(withPredecessors(records, job).Annotations(kind, job.Job.Name))
+	for _, d := range history.ReadDismissals(in.cfg.History.Annotations(history.AwayDismissalKind, job.Job.Name)) {
+		if d.Host == node && kind == history.HostDismissalKind {
+			list = append(list, d)
+		}
+	}
+	return list
 }
 
 // RecordsFrom returns the instant before which a job may have run without a record on this node; zero if there is no

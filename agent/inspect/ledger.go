@@ -16,8 +16,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// This file collects the input of package ledger from the state of a chain and from the recent history. ledger_archive.go adds
-// older records, and ledger_mark.go keeps the marks of the jobs with onMissed: run-all.
+// This file collects the input of package ledger from the state of a chain and from the recent history. ledger_loader.go adds
+// older records, ledger_archive.go caches their summary, and ledger_mark.go keeps the marks of the jobs with onMissed: run-all.
 
 // chainSource selects the records of one ledger: those of a chain, either on one host or in the whole cluster.
 type chainSource struct {
@@ -96,7 +96,7 @@ func (s *snapshot) followsState(src chainSource) bool {
 
 // newChain returns the present state of a chain, without any records.
 func (s *snapshot) newChain(src chainSource, coverage *archive.Coverage) ledger.Chain {
-	c := ledger.Chain{Now: s.now, IsOfHost: src.host != "", Mark: s.markOf(src).From}
+	c := ledger.Chain{Now: s.now, IsOfHost: src.host != "", Mark: s.markOf(src)}
 	for _, status := range src.members {
 		j := &ledger.Job{Job: status.Job, IsRemote: status.Host != ""}
 		if p := s.progressOf(src, j.Name); p != nil {
@@ -146,8 +146,13 @@ func (s *snapshot) hasOnlySuccesses(src chainSource) bool {
 	return !slices.ContainsFunc(src.members, func(job *scheduler.JobStatus) bool {
 		records, name := s.historyOf(src, job), job.Job.Name
 		return slices.ContainsFunc(records.ClusterRunRefs(name, math.MaxInt), isUnusual) || len(records.ClusterMissed(name, 1)) > 0 ||
-			job.Job.IsStep() && len(records.Annotations(scheduler.SkipKind, name)) > 0
+			hasUndoneSkips(job.Job) && len(records.Annotations(scheduler.SkipKind, name)) > 0
 	})
+}
+
+// hasUndoneSkips reports whether a skip of a job can be a problem.
+func hasUndoneSkips(job *jobspec.Job) bool {
+	return job.IsStep() || job.OnlyIfLastSucceeded && job.OnMissed == jobspec.MissedRunAll
 }
 
 // horizonOf returns the horizon of a chain, which is the time after which the recent history contains all of its records. It
@@ -166,7 +171,7 @@ func (s *snapshot) horizonOf(src chainSource) (horizon time.Time) {
 		if misses := records.ClusterMissed(name, kept+1); len(misses) > kept {
 			horizon = timing.Later(horizon, history.Record{Missed: &misses[1]}.Time())
 		}
-		if skips := records.Annotations(scheduler.SkipKind, name); len(skips) > kept && job.Job.IsStep() {
+		if skips := records.Annotations(scheduler.SkipKind, name); len(skips) > kept && hasUndoneSkips(job.Job) {
 			horizon = timing.Later(horizon, skips[len(skips)-kept].At)
 		}
 	}
@@ -182,10 +187,16 @@ func (s *snapshot) lostUntil(src chainSource) time.Time {
 	return s.cfg.History.LocalKV.Fence()
 }
 
-// recentChain returns a chain with its recent records. It omits the polls and skips from before the horizon, and some of the
-// misses. The later records that have settled them may have been evicted, so they would wrongly appear to be undone.
+// recentChain returns a chain with its recent records.
 func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain {
 	c := s.newChain(src, s.coverage()) // The state is read first, so that a run that ends now is in the state or in the records.
+	s.addRecent(src, &c, horizon)
+	return &c
+}
+
+// addRecent adds the recent records to a chain. It omits the polls and skips from before the horizon, and some of the misses.
+// The later records that have settled them may have been evicted, so they would wrongly appear to be undone.
+func (s *snapshot) addRecent(src chainSource, c *ledger.Chain, horizon time.Time) {
 	for i, status := range src.members {
 		j, records := c.Jobs[i], s.historyOf(src, status)
 		running := records.Running(j.Name)
@@ -194,10 +205,6 @@ func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain
 			j.Runs = append(j.Runs, &running[k])
 		}
 		j.Runs = append(j.Runs, slices.DeleteFunc(records.Polls(j.Name), func(poll *history.Run) bool { return poll.FinishedAt.Before(horizon) })...)
-		if src.host != "" && s.runs.hasDeparted(s.view, src.host) { // A host with a different name may have taken over.
-			others := withPredecessors(s.cfg.History, status).ClusterRunRefs(j.Name, math.MaxInt)
-			j.Runs = append(j.Runs, slices.DeleteFunc(others, func(run *history.Run) bool { return run.Node == src.host || run.Outcome != history.Success })...)
-		}
 
 		misses, keepsNewestSuccess := records.ClusterMissed(j.Name, math.MaxInt), j.Local || src.host == "" || s.isOwn(src)
 		for k := range misses {
@@ -213,7 +220,6 @@ func (s *snapshot) recentChain(src chainSource, horizon time.Time) *ledger.Chain
 		}
 		j.Dismissals = s.Dismissals(status, src.host)
 	}
-	return &c
 }
 
 // chainLedger is the ledger of the firings that can matter now.
@@ -246,12 +252,12 @@ func (s *snapshot) ledgerOf(src chainSource) *chainLedger {
 }
 
 func (s *snapshot) readLedger(src chainSource) *chainLedger {
-	mark, isClean := s.markOf(src).From, s.hasOnlySuccesses(src)
+	mark, isClean := s.markOf(src), s.hasOnlySuccesses(src)
 	var horizon time.Time
 	if !isClean || !mark.IsZero() { // Most jobs are clean and have no mark, and need no horizon.
 		horizon = s.horizonOf(src)
 	}
-	if isClean && !mark.Before(horizon) {
+	if isClean && len(mark.Problems) == 0 && !mark.From.Before(horizon) {
 		s.outages.drop(src.key())
 		return nil
 	}

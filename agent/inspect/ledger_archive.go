@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -8,9 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
@@ -22,21 +21,17 @@ const (
 	maxOutageRecords = 100_000
 	// maxArchivedHosts is the size of the largest cluster in which a node also reads the outages of the other hosts.
 	maxArchivedHosts = 16
-	// startsEarly is how much earlier than its firing a run may have started, according to the clock of its node.
-	startsEarly = time.Minute
 	// A summary is rebuilt after summaryLife. If it includes pending work, or the archive may still get older records,
 	// it can change without a new record in the recent history, and is rebuilt after pendingLife.
 	summaryLife = time.Hour
 	pendingLife = time.Minute
 )
 
-// ledgerKinds lists the kinds of the records that a ledger needs; see archive.Query.Kind.
-var ledgerKinds = []string{"", history.SkipKind, history.DismissalKind, history.HostDismissalKind}
-
 // outage summarizes the ledger of a chain for the firings in a period. It is never changed.
 type outage struct {
 	from, cut time.Time        // cut is exclusive
 	entries   [][]ledger.Entry // for each job
+	problems  []ledger.Range   // see ledger.Chain.EarlierProblems
 	// known lists the recent records that affect the entries and that the entries already reflect. Any further record of that
 	// kind makes the outage outdated.
 	known   map[recordID]bool
@@ -48,9 +43,8 @@ type outage struct {
 type outageBasis struct {
 	loaded        time.Time
 	jobs          int
-	mark          time.Time // set only if the outage has a problem
-	hasMark       bool
-	isInRetention bool // all records since the beginning of the outage still exist
+	mark          time.Time // the oldest firing of the outage that the mark covers, or zero
+	isInRetention bool      // all records since the beginning of the outage still exist
 }
 
 // outageCache is safe for concurrent use.
@@ -99,7 +93,7 @@ func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon ti
 		}
 	}
 	c := recent.Clone()
-	c.Period.First = o.cut
+	c.Period.First, c.EarlierProblems = o.cut, o.problems
 	for i, j := range c.Jobs {
 		j.Earlier = o.entries[i]
 	}
@@ -140,11 +134,10 @@ func (s *snapshot) isCurrent(o *outage, recent *ledger.Chain) bool {
 }
 
 func (s *snapshot) basisOf(o *outage, c *ledger.Chain) outageBasis {
-	basis := outageBasis{loaded: s.cfg.Loaded().At, jobs: len(c.Jobs), hasMark: !c.Mark.IsZero(), isInRetention: c.CompleteAfter.Before(o.from)}
-	if o.has(func(e ledger.Entry) bool { return e.IsProblem && e.LaterSuccess != nil }) {
-		basis.mark = c.Mark
+	return outageBasis{
+		loaded: s.cfg.Loaded().At, jobs: len(c.Jobs), mark: timing.Earlier(c.Mark.Oldest(), o.cut).UTC(),
+		isInRetention: c.CompleteAfter.Before(o.from),
 	}
-	return basis
 }
 
 func (o *outage) has(matches func(ledger.Entry) bool) bool {
@@ -159,12 +152,17 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	if earlier != nil {
 		reach = func() time.Time { return earlier.cut }
 	}
-	from, ok := s.addArchived(src, c, reach)
-	if !ok {
+	records, err := s.storedLoader(src, c)
+	if err == nil {
+		o.from, err = records.load(src, c, reach)
+	}
+	if err != nil {
 		return nil
 	}
-	o.from, c.Period = from, history.Span{First: from, Last: cut.Add(-time.Nanosecond)}
+	// The mark may list firings whose records are out of reach.
+	c.Period = history.Span{First: timing.Earlier(o.from, cmp.Or(c.Mark.Oldest(), o.from)), Last: cut.Add(-time.Nanosecond)}
 	if earlier != nil {
+		c.Period.First, c.EarlierProblems = o.from, earlier.problems
 		o.from, o.expires = earlier.from, earlier.expires
 		for i, j := range c.Jobs {
 			j.Earlier = earlier.entries[i]
@@ -172,6 +170,7 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	}
 
 	l := ledger.Read(c)
+	o.problems = l.NextMark(cut).Problems
 	for _, j := range c.Jobs {
 		o.entries = append(o.entries, l.Summary(j.Name))
 	}
@@ -217,71 +216,4 @@ func affecting(c *ledger.Chain, cut time.Time) iter.Seq[recordID] {
 		}
 	}
 	return slices.Values(ids)
-}
-
-// addArchived adds the archived records of a chain to its recent records, newest first, back to the firing that reach returns.
-// It calls reach repeatedly, because the added records can change the answer. It returns the time from which c has all
-// records. It does not wait for pending writes, and ok is false if the archive cannot be read.
-func (s *snapshot) addArchived(src chainSource, c *ledger.Chain, reach func() time.Time) (from time.Time, ok bool) {
-	var names []string
-	isRecent := make(map[string]bool)
-	for i, status := range src.members {
-		names = append(names, s.namesOf(status)...)
-		for _, run := range c.Jobs[i].Runs {
-			isRecent[run.ID] = run.Outcome != ""
-		}
-	}
-	subsets, ok := s.cfg.Archive.SplitStored(sortedSet(names), ledgerKinds...)
-	var all archive.Subset
-	for source, subset := range subsets {
-		if src.host == "" || source.Node == src.host {
-			all.Add(subset)
-		}
-	}
-
-	from, count, nextReach := reach(), 0, 64
-	for record, err := range s.cfg.Archive.Read(all, time.Time{}, time.Time{}) {
-		if err != nil {
-			return from, false
-		}
-		complete := record.Time().Add(startsEarly) // All records of the later firings have been read.
-		if count++; count == nextReach || complete.Before(from) {
-			from, nextReach = reach(), 4*count
-		}
-		if complete.Before(from) || count > maxOutageRecords {
-			return timing.Later(from, complete), true
-		}
-		for i, status := range src.members {
-			if (record.Run == nil || !isRecent[record.Run.ID]) && s.belongsTo(record, src, status) {
-				c.Jobs[i].Add(record)
-			}
-		}
-	}
-	return reach(), ok
-}
-
-// belongsTo reports whether an archived record of a source's host belongs to the given job.
-func (s *snapshot) belongsTo(record history.Record, src chainSource, job *scheduler.JobStatus) bool {
-	name := job.Job.Name
-	if n := record.Annotation; n != nil && n.Kind != history.SkipKind && (n.Kind == history.HostDismissalKind) != s.perHost(job.Job) {
-		return false
-	}
-	if !s.runs.alone && record.IsOfHostJob() != job.Job.Local && src.host != s.runs.Node {
-		return false
-	}
-	if job.Host != "" || job.Job.Entry != nil || job.Job.Crontab != nil {
-		return slices.Contains(job.AllNames(name), record.Job()) && job.Has(name, record)
-	}
-	return s.cfg.History.JobOf(record) == name
-}
-
-// roundAt returns the round of one firing of a chain. It reads the archive if the firing is before the horizon.
-func (s *snapshot) roundAt(src chainSource, firing time.Time) ledger.Round {
-	horizon := s.horizonOf(src)
-	c := s.recentChain(src, horizon)
-	if firing.Before(horizon) {
-		s.addArchived(src, c, func() time.Time { return firing })
-	}
-	c.Period = history.Span{First: firing, Last: firing}
-	return ledger.Read(c).At(firing)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // This file finds the chains of a repair and their present state. repair_records.go adds their records.
@@ -41,7 +42,6 @@ type repairInquiry struct {
 	isCaughtUp bool
 
 	chains []plannedChain
-	end    time.Time // see readUpTo
 }
 
 // plannedChain is a chain of a plan, with the source of its records.
@@ -212,7 +212,7 @@ func (r *repairInquiry) runnerOf(host string, job *jobspec.Job) string {
 func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdict) *repair.Chain {
 	c := &repair.Chain{
 		Chain: r.newChain(src, &r.coverage), Host: src.host, KnownUpTo: r.now.Add(-scheduler.RecordsSettle), Outdated: r.whyOutdated(src.host),
-		Paused: make(map[string]bool), Obstacles: make(map[string]string),
+		Paused: make(map[string]bool), Obstacles: make(map[string]string), IsAway: r.isAway(src.host),
 	}
 	if r.followsState(src) {
 		c.Repeats, c.KnownUpTo = r.cfg.Dispatcher.RecentRepeats(src.first().Job.Name)
@@ -223,8 +223,8 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 		if due := verdicts[i].FirstFiringOf(api.CodeUnaccounted, src.host); !due.IsZero() {
 			j.Unaccounted = []history.Span{{First: due, Last: due}}
 		}
-		if since := verdicts[i].FirstFiringOf(api.CodeUndone, src.host); !since.IsZero() { // A different host has the mark.
-			c.Mark = timing.Earlier(cmp.Or(c.Mark, since), since)
+		if backlog := verdicts[i].BacklogOn(src.host); backlog.Count > 0 && src.host != "" && !r.isOwn(src) { // That host has the mark.
+			c.Mark = c.Mark.Union(ledger.Mark{From: backlog.First, Problems: []ledger.Range{backlog}})
 		}
 		if r.Sees(j.Name) {
 			c.Name = cmp.Or(c.Name, j.Name)

@@ -148,7 +148,7 @@ func (c Runs) leftOut(view *election.View, node string, job *jobspec.Job) bool {
 	case c.isRemoved(view, node):
 		return true
 	case view.Lease() != nil:
-		return slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
+		return view.Lease().HasForgotten(node) || slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
 			return other.NodeName == node && refuses(other.Tags)
 		})
 	}
@@ -193,14 +193,4 @@ func (c Runs) PausedOn(job string, view *election.View) (pauses []api.Pause) {
 		}
 	}
 	return pauses
-}
-
-// hasDeparted reports whether no agent on a lease backend has a node name any more, as after a new host name. With
-// gossip, leftOut decides that.
-func (c Runs) hasDeparted(view *election.View, node string) bool {
-	if node == c.Node || view == nil || view.Lease() == nil {
-		return false
-	}
-	lease := view.Lease()
-	return lease.Fresh && !slices.ContainsFunc(lease.Others, func(other election.Candidate) bool { return other.NodeName == node })
 }

@@ -159,7 +159,6 @@ func (in *Inspector) ownTroubles() []health.Problem {
 	list.Add(in.endingDateFiles(true)...)
 	list.Add(in.emptiedFiles()...)
 	list.Add(health.KeptFiles(node.Name, in.cfg.Files.Kept())...)
-	list.Add(in.forgottenFirings()...)
 	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
 	return list.Problems
 }

@@ -42,6 +42,7 @@ type snapshot struct {
 	drains      func() map[string]health.Drains
 	busyPeriods map[limitOn][]history.Span
 	membership  func() health.Membership
+	voters      func() []health.Host
 	followers   map[string]map[string][]string // see followersOn
 
 	// These serve the ledgers; see ledger.go.
@@ -63,6 +64,7 @@ func (in *Inspector) snapshot() *snapshot {
 	s.busyPeriods = make(map[limitOn][]history.Span)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
+	s.voters = sync.OnceValue(s.findVoters)
 	s.followers = make(map[string]map[string][]string)
 	s.chains, s.members = make(map[string]map[string]*jobspec.Chain), make(map[hostJob][]*scheduler.JobStatus)
 	s.ledgers = make(map[chainKey]*chainLedger)
@@ -71,7 +73,7 @@ func (in *Inspector) snapshot() *snapshot {
 
 	s.hostJobs = sync.OnceValue(s.findHostJobs)
 	s.finder = hostjobs.Finder{}
-	s.isMember = sync.OnceValue(in.local.memberTest)
+	s.isMember = sync.OnceValue(s.memberTest)
 	return s
 }
 
@@ -132,7 +134,7 @@ func (s *snapshot) findSomeHosts(withWorkers bool) []health.Host {
 	self.Confined = s.view.Confined()
 	others := s.gossipHosts()
 	if lease := s.view.Lease(); lease != nil {
-		others = leaseHosts(lease)
+		others = append(leaseHosts(lease), s.awayHosts()...)
 	}
 	others = slices.DeleteFunc(others, func(h health.Host) bool { return h.Worker && !withWorkers })
 	for i := range others {
@@ -213,8 +215,8 @@ func (s *snapshot) placesOf(job *jobspec.Job, owner string) (places []health.Pla
 			continue
 		}
 		place := health.Place{Name: host.Name, Down: host.Down, Away: host.Away, Confined: host.Confined}
-		if !host.Down {
-			place.JobReport = host.Report.OfJob(job)
+		if place.JobReport = host.Report.OfJob(job); host.Down {
+			place.JobReport = place.Results()
 		}
 		places = append(places, place)
 	}

@@ -78,9 +78,6 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 		if records.leftOut(s.view, node, job) {
 			t.Left = append(t.Left, node)
 		}
-		if records.hasDeparted(s.view, node) {
-			t.Placement.Departed = append(t.Placement.Departed, node)
-		}
 	}
 	s.addLedgers(t, s.hostsWithLedgers(t, nodes))
 }

@@ -1,6 +1,6 @@
 // Package repair decides what a repair does about the firings that the ledger lists as undone. It uses no clock, lock,
 // goroutine or I/O. Start with [Plan]. Package inspect collects its input, rules.go says why a firing is left alone, and the
-// transcripts in testdata specify both this package and the ledger.
+// transcripts of package ledger specify both packages.
 //
 // A plan is only advice. It is based on the history, which has no consensus. The job's agreed state decides whether a
 // repair may start; see repair.go in package core.
@@ -47,6 +47,8 @@ type Chain struct {
 	// Silent lists the runs in progress whose nodes do not answer.
 	Silent []*history.Run
 
+	// IsAway is set if Host does not answer. Its firings can still be dismissed.
+	IsAway bool
 	// Outdated says why the node may lack recent records, or is "".
 	Outdated string
 	// Refusal says why the request cannot repair or dismiss the chain's firings, or is "".
@@ -55,7 +57,7 @@ type Chain struct {
 	Hidden bool
 	// IsNamed is set if the user has selected a job of the chain by its exact name.
 	IsNamed bool
-	// IsService is set if the job keeps a process running, and the user has not asked for specific firings.
+	// IsService is set if the job is declared to keep a process running, and the user has not asked for specific firings.
 	IsService bool
 }
 
@@ -311,8 +313,9 @@ func (p *planner) planStartsWithoutFiring(l *ledger.Ledger) {
 // fingerprint returns api.RepairFiring.Fingerprint. It contains the time of the newest repeat of the firing that this node
 // knows, the steps that are done, and the jobs with a successful trial.
 func (p *planner) fingerprint(firing time.Time, r *ledger.Round) string {
-	c := scheduler.RepairCondition{PlannedAt: p.Now, KnownUpTo: p.KnownUpTo, Done: namesOf(r.Select(isKept)), Trials: namesOf(r.Select(hasTrial))}
-	if r.Has(func(e *ledger.Entry) bool { return e.WasKept }) { // Otherwise the earlier repair would seem to have made these successes obsolete.
+	hasTrial := func(e *ledger.Entry) bool { return r.Repeats(e) && e.HasSuccessfulTrial() }
+	c := scheduler.RepairCondition{PlannedAt: p.Now, KnownUpTo: p.KnownUpTo, Done: keptSteps(r), Trials: namesOf(r.Select(hasTrial))}
+	if r.Has(r.HasOlderResult) { // Otherwise the earlier repair would seem to have made these successes obsolete.
 		c.Done = namesOf(r.Select(func(e *ledger.Entry) bool { return e.Standing == ledger.Done }))
 	}
 	for _, repeat := range p.Repeats {

@@ -72,7 +72,7 @@ func (p *planner) judgeStopped(v *verdict) {
 		v.action = "catch up"
 	}
 	v.action += valuesText(v.stops)
-	if kept := namesOf(v.Select(isKept)); len(kept) > 0 {
+	if kept := keptSteps(v.Round); len(kept) > 0 {
 		v.action += ", without " + strings.Join(kept, ", ")
 	}
 }
@@ -98,7 +98,7 @@ func (p *planner) isDismissible(v *verdict) bool {
 	case api.RepairNeedsAccess, api.RepairInProgress, api.RepairRepeating, api.RepairApproval, api.RepairNoRecords, api.RepairNeedsPaused:
 		return false
 	}
-	return p.Refusal == "" && (p.Host == "" || p.Obstacles[p.Jobs[0].Name] == "") // A shared job can be dismissed without its owner.
+	return p.Refusal == "" && (p.Host == "" || p.IsAway || p.Obstacles[p.Jobs[0].Name] == "") // A shared job can be dismissed without its owner.
 }
 
 func textIf(condition bool, text string) string {
@@ -117,14 +117,16 @@ func hasRemedy(action ledger.Action) func(*ledger.Entry) bool {
 }
 
 func hasBegun(e *ledger.Entry) bool    { return e.Cause == ledger.Active && e.Run != nil }
-func wouldStart(e *ledger.Entry) bool  { return e.IsStop || e.IsBehindStop }
-func isKept(e *ledger.Entry) bool      { return e.IsKept }
-func hasTrial(e *ledger.Entry) bool    { return wouldStart(e) && e.HasSuccessfulTrial() }
 func wasRejected(e *ledger.Entry) bool { return e.Job.Approval && e.Run != nil }
+
+// keptSteps returns the steps that a repair does not start again, because they are done.
+func keptSteps(r *ledger.Round) []string {
+	return namesOf(r.Select(func(e *ledger.Entry) bool { return r.IsBehindStop(e) && !r.Repeats(e) }))
+}
 
 // isRunning refuses the repair while a later step runs despite the failure, because the repair would replace that run.
 func isRunning(_ *planner, v *verdict) string {
-	return textIf(v.Has(func(e *ledger.Entry) bool { return e.IsBehindStop && hasBegun(e) }), runningText)
+	return textIf(v.Has(func(e *ledger.Entry) bool { return v.IsBehindStop(e) && hasBegun(e) }), runningText)
 }
 
 func lacksRecords(p *planner, v *verdict) string {
@@ -136,7 +138,7 @@ func lacksRecords(p *planner, v *verdict) string {
 
 // isPausedNow refuses the repair if any job that it would start is paused, because the round would skip that job.
 func isPausedNow(p *planner, v *verdict) string {
-	return textIf(v.Has(func(e *ledger.Entry) bool { return wouldStart(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
+	return textIf(v.Has(func(e *ledger.Entry) bool { return v.Repeats(e) && p.Chain.Paused[e.Job.Name] }), "the job is paused")
 }
 
 func wasPaused(p *planner, v *verdict) string {
@@ -148,7 +150,7 @@ func needsUser(p *planner, v *verdict) string {
 	for _, e := range v.stops {
 		switch name := e.Job.Name; {
 		case p.IsService:
-			return "the job seems to keep a process running (add -from, or use yacron2 run)"
+			return "the job keeps a process running (add -from, or use yacron2 run)"
 		case e.Job.Approval:
 			return "nobody has decided the approval " + name + " (see yacron2 chain approve -again)"
 		case e.Cause == ledger.Blocked:

@@ -29,6 +29,8 @@ type Alarm struct {
 	Schedule    uint64    `json:"schedule,omitempty"`
 	// Failures is how many runs in a row had failed at Since, for the check that counts them.
 	Failures int `json:"failures,omitempty"`
+	// Mark lists the undone firings of a job with onMissed: run-all, for the check that keeps them.
+	Mark string `json:"mark,omitempty"`
 
 	Problem  string `json:"problem,omitempty"` // identifies the newest problem; "" if there was none
 	Resolved bool   `json:"over,omitempty"`
@@ -135,21 +137,31 @@ func (s *Alarms) Version() uint64 {
 	return s.version
 }
 
-// Set replaces the state of a check on all nodes. Revision and At are filled in.
-func (s *Alarms) Set(a Alarm) {
+// Set replaces the states of some checks on all nodes. Revision and At are filled in.
+func (s *Alarms) Set(alarms ...Alarm) {
+	if len(alarms) == 0 {
+		return
+	}
 	_ = s.change(func() {
-		a.Job = string(s.Names().ID(a.Job))
-		a.Revision = 1
-		a.At = s.now()
-		if known := s.byKey[a.key()]; known != nil {
-			a.Revision = known.Revision + 1
-			a.ResolvedAt = known.ResolvedAt
-			if a.Resolved && !known.Resolved {
-				a.ResolvedAt = a.At
-			}
+		for _, a := range alarms {
+			s.set(s.succeeding(a))
 		}
-		s.set(a)
 	})
+}
+
+// succeeding returns an alarm as the next record of its check; mu is held.
+func (s *Alarms) succeeding(a Alarm) Alarm {
+	a.Job = string(s.Names().ID(a.Job))
+	a.Revision = 1
+	a.At = s.now()
+	if known := s.byKey[a.key()]; known != nil {
+		a.Revision = known.Revision + 1
+		a.ResolvedAt = known.ResolvedAt
+		if a.Resolved && !known.Resolved {
+			a.ResolvedAt = a.At
+		}
+	}
+	return a
 }
 
 // set is Set with the given Revision and At; mu is held.

@@ -15,6 +15,8 @@ const (
 	// HostDismissalKind applies only to the node that has written it. Each node has its own list of these annotations,
 	// because a job can fail on more hosts than AnnotationsPerJob.
 	HostDismissalKind = "host-dismissal"
+	// AwayDismissalKind applies to Dismissal.Host. A different node has written it while that host was away.
+	AwayDismissalKind = "away-dismissal"
 )
 
 // DismissalKindOf returns the kind of the dismissals for a node filter; see PassesNodeFilter.
@@ -36,7 +38,8 @@ type Dismissal struct {
 	Paused bool      `json:"paused,omitempty"` // firings that a pause has skipped are dismissed too
 	By     string    `json:"by,omitempty"`
 	Note   string    `json:"note,omitempty"`
-	At     time.Time `json:"at"` // when the user dismissed the results
+	At     time.Time `json:"at"`             // when the user dismissed the results
+	Host   string    `json:"host,omitempty"` // see AwayDismissalKind
 }
 
 // Covers reports whether the dismissal applies to a result of a firing, which is zero for a manual run. at is when the run
@@ -54,7 +57,7 @@ func (d *Dismissal) Covers(firing, at time.Time) bool {
 // Dismissals lists the dismissals of one job.
 type Dismissals []Dismissal
 
-// ReadDismissals decodes the annotations of either kind.
+// ReadDismissals decodes the annotations of any of these kinds.
 func ReadDismissals(annotations []Annotation) (list Dismissals) {
 	for _, n := range annotations {
 		var d Dismissal

@@ -124,7 +124,7 @@ func (e *Entry) size() int {
 		n += 160 + len(x.Job) + len(x.RenamedFrom) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
-		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent) + a.Subject.size()
+		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent, a.Mark) + a.Subject.size()
 		if a.Fold != (AlarmFold{}) {
 			n += 190 + textSize(a.Fold.Into, a.Fold.Error, a.Fold.Line, a.Fold.Errors)
 		}

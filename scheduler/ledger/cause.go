@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -21,7 +22,7 @@ func (c *Chain) entryOf(j *Job, r *Round) Entry {
 	own, trials := j.splitTrials(j.runs[key(firing)], r.trialsSoFar())
 	e.trials = trials
 	if len(c.Jobs) == 1 {
-		own = withoutCancelledRepeats(own, j.missOf(firing) != nil)
+		own = withoutCancelledRepeats(own, j.wasDue(firing) || c.Mark.lists(firing))
 	}
 	if n := len(own); n > 0 && j.stillCounts(own[n-1], e.repeatedAt) {
 		c.readRuns(&e, own)
@@ -35,9 +36,9 @@ func (c *Chain) entryOf(j *Job, r *Round) Entry {
 }
 
 // withoutCancelledRepeats drops the newest runs of a firing if a user has cancelled them, so that cancelling a run does not
-// hide the failure or the miss before it. It keeps the firing's first run, unless the firing was missed.
-func withoutCancelledRepeats(runs []*history.Run, wasMissed bool) []*history.Run {
-	for len(runs) > 0 && runs[len(runs)-1].CancelledByUser() && (len(runs) > 1 || wasMissed) {
+// hide the failure or the miss before it. It keeps the firing's first run, unless the firing was undone before that run.
+func withoutCancelledRepeats(runs []*history.Run, wasUndone bool) []*history.Run {
+	for len(runs) > 0 && runs[len(runs)-1].CancelledByUser() && (len(runs) > 1 || wasUndone && runs[0].IsBackfill()) {
 		runs = runs[:len(runs)-1]
 	}
 	return runs
@@ -57,7 +58,7 @@ func (j *Job) stillCounts(run *history.Run, repeatedAt time.Time) bool {
 // readRuns completes an entry from the attempts that are not trials.
 func (c *Chain) readRuns(e *Entry, own []*history.Run) {
 	run := own[len(own)-1]
-	e.Run, e.At, e.WasKept = run, run.FinishedAt, run.RepeatedAt.Before(e.repeatedAt)
+	e.Run, e.At = run, run.FinishedAt
 	e.beginsRepeat, e.repeatedAt = run.RepeatedAt.After(e.repeatedAt), run.RepeatedAt
 	e.Cause = c.causeOfRun(e.Job, run)
 	if e.Cause == Skipped {
@@ -119,7 +120,7 @@ func (j *Job) mayStillRetry(run *history.Run) bool {
 func (c *Chain) readOtherRecords(e *Entry, r *Round) {
 	j, firing := e.Job, r.sample()
 	miss, skip := j.missOf(firing), j.newestSkip(firing, e.repeatedAt)
-	isDue := !r.follows(j, func(b *Entry) bool { return b.Cause != Succeeded })
+	isDue := r.isDue(j)
 	switch {
 	case slices.ContainsFunc(j.Awaiting, firing.Equal):
 		e.Cause = Awaiting
@@ -130,7 +131,7 @@ func (c *Chain) readOtherRecords(e *Entry, r *Round) {
 	case miss != nil && !miss.At.Before(e.repeatedAt):
 		c.readMiss(e, miss)
 	case skip != nil:
-		readSkip(e, r, skip)
+		c.readSkip(e, r, skip)
 	case j.SwitchedOff():
 	case isDue && !e.repeatedAt.IsZero() && c.recordMayFollow(j, r):
 		e.Cause = Active
@@ -161,7 +162,7 @@ func (j *Job) wasWaitingWhenMoved(m *history.Missed) bool {
 }
 
 // readSkip decides whether a skip was intended, or has left the work undone.
-func readSkip(e *Entry, r *Round, skip *outcome.Skip) {
+func (c *Chain) readSkip(e *Entry, r *Round, skip *outcome.Skip) {
 	j := e.Job
 	leftUndone := func(cause Cause, code, reason string) {
 		e.Cause = cause
@@ -172,14 +173,21 @@ func readSkip(e *Entry, r *Round, skip *outcome.Skip) {
 		e.Cause = Paused
 	case skip.Blocked, j.waitsForAddedJob(r, skip), j.hasRejoined(skip) && r.follows(j, func(b *Entry) bool { return b.Cause.LeavesUndone() }):
 		leftUndone(Blocked, outcome.CodeUpstream, outcome.BlockedText)
-	case j.hasRejoined(skip) && !r.follows(j, func(b *Entry) bool { return b.Cause != Succeeded }):
+	case j.hasRejoined(skip) && r.isDue(j):
 		leftUndone(Missed, outcome.CodeRemoved, "the step was removed or in another chain when the round was due")
 		e.Miss.Doubt = history.Moved
+	case c.wasHalted(skip):
+		leftUndone(Missed, outcome.CodeLastFailed, outcome.LastFailedText)
 	case j.wasBehindLostRun(skip):
 		leftUndone(Missed, outcome.CodeRunningElsewhere, "it was skipped for a run that turned out to be lost")
 	default:
 		e.Cause, e.Why = Skipped, skip.Reason()
 	}
+}
+
+// wasHalted reports whether onlyIfLastSucceeded has skipped a firing of a chain whose every firing counts.
+func (c *Chain) wasHalted(s *outcome.Skip) bool {
+	return s.Code == outcome.CodeLastFailed && c.Jobs[0].OnMissed == jobspec.MissedRunAll
 }
 
 // waitsForAddedJob reports whether a step is still blocked although a repair has recorded it as skipped. That happens if the

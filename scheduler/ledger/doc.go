@@ -20,8 +20,11 @@
 //	values.go    tells a firing's own runs from trials
 //	round.go     decides the standing of each job, and at which jobs a round has stopped
 //	later.go     decides what a later success means for an undone firing
+//	mark.go      keeps the problems of a chain with onMissed: run-all
 //	remedy.go    decides what a person can do about a stopped round
 //	summary.go   condenses a long outage, so that its records need not be read again
+//
+// The transcripts in testdata specify the rules by example, through the plans of repairs.
 //
 // The ledger is based on the history, which has no consensus. It therefore never permits a start. The agreed state of a
 // chain decides that; see repair.go in package core.

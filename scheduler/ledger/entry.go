@@ -73,13 +73,11 @@ type Entry struct {
 	LaterSuccess *history.Run
 	// IsProblem is set if the firing is undone or unknown, and somebody should be told.
 	IsProblem bool
-	// These fields say what a repair does with the job. IsStop is set if the round has stopped at this job, so that a repair
-	// begins here. IsBehindStop is set for a later step that the repair starts too. IsKept is set for a later step that the
-	// repair does not start, because the step is already done.
-	IsStop, IsBehindStop, IsKept bool
-	// WasKept is set for a step that is done, and that an earlier repair did not start again.
-	WasKept bool
-	Remedy  Remedy // set for a problem and for a stop
+	// IsStop is set if the round has stopped at this job, so that a repair begins here.
+	IsStop bool
+	Remedy Remedy // set for a problem and for a stop
+
+	counts bool // see Mark.counts
 
 	// repeatedAt is when a user last asked to repeat the job or an earlier job, apart from trials.
 	repeatedAt   time.Time

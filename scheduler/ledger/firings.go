@@ -116,12 +116,6 @@ func (c *Chain) seriesOf(recorded history.Span, count int64) (s series, ok bool)
 	return even, true
 }
 
-// firingRange is a record about several firings.
-type firingRange struct {
-	history.Span
-	count int64
-}
-
 // candidates returns the firings of the period that have a record other than a scheduled success, oldest first.
 func (c *Chain) candidates() []Firings {
 	found := make(map[int64]Firings)
@@ -130,32 +124,48 @@ func (c *Chain) candidates() []Firings {
 			found[key(f.sample())] = f
 		}
 	}
-	var ranges []firingRange
-	c.visitUnsuccessful(func(first, last time.Time, count int64) {
+	var ranges []Range
+	visit := func(first, last time.Time, count int64) {
 		if first.Equal(last) {
 			add(single(last))
 		} else {
-			ranges = append(ranges, firingRange{history.Span{First: first, Last: last}, count})
+			ranges = append(ranges, Range{history.Span{First: first, Last: last}, count})
 		}
-	})
+	}
+	c.visitUnsuccessful(visit)
+	recorded := len(ranges)
+	for _, r := range c.Mark.Problems {
+		visit(r.First, r.Last, r.Count)
+	}
 
 	var cuts []time.Time
 	if len(ranges) > 0 {
 		cuts = c.cuts(ranges)
 	}
-	for _, r := range ranges {
+	for i, r := range ranges {
 		within := history.Span{First: timing.Later(r.First, c.Period.First), Last: timing.Earlier(r.Last, cmp.Or(c.Period.Last, r.Last))}
-		if s, ok := c.seriesOf(r.Span, r.count); ok {
+		if s, ok := c.seriesOf(r.Span, r.Count); ok {
 			s.divide(within, cuts, add)
 			continue
 		}
+		// The records show which firings the mark means, as far as they still exist.
+		isExplained := i >= recorded && (!contains(within, r.First) || !contains(within, r.Last) || hasFiringsInside(found, r.Span))
 		add(single(r.First))
 		add(single(r.Last))
-		if r.count > 2 && within.First.Before(within.Last) {
-			add(Firings{Span: within, Count: r.count - 2, IsUnlisted: true})
+		if r.Count > 2 && within.First.Before(within.Last) && !isExplained {
+			add(Firings{Span: within, Count: r.Count - 2, IsUnlisted: true})
 		}
 	}
 	return lists.Map(slices.Sorted(maps.Keys(found)), func(at int64) Firings { return found[at] })
+}
+
+func hasFiringsInside(all map[int64]Firings, span history.Span) bool {
+	for _, f := range all {
+		if f.Last.After(span.First) && f.First.Before(span.Last) {
+			return true
+		}
+	}
+	return false
 }
 
 // visitUnsuccessful calls visit with the firings of each record that may leave work undone.
@@ -174,7 +184,7 @@ func (c *Chain) visitUnsuccessful(visit func(first, last time.Time, count int64)
 			}
 		}
 		for _, s := range j.Skips {
-			if s.Blocked || s.Code == outcome.CodePaused || j.hasRejoined(&s) || j.wasBehindLostRun(&s) {
+			if s.Blocked || s.Code == outcome.CodePaused || c.wasHalted(&s) || j.hasRejoined(&s) || j.wasBehindLostRun(&s) {
 				visit(cmp.Or(s.First, s.Firing), s.Firing, s.Count)
 			}
 		}
@@ -186,8 +196,8 @@ func (c *Chain) visitUnsuccessful(visit func(first, last time.Time, count int64)
 
 // cuts returns the sorted instants at which the ranges must be split, because the firings on the two sides may have different
 // results.
-func (c *Chain) cuts(ranges []firingRange) []time.Time {
-	cuts := []time.Time{c.Mark, c.CompleteAfter.Add(time.Millisecond)}
+func (c *Chain) cuts(ranges []Range) []time.Time {
+	cuts := []time.Time{c.Mark.From, c.CompleteAfter.Add(time.Millisecond)}
 	around := func(first, last time.Time) { cuts = append(cuts, first, last.Add(time.Millisecond)) }
 	for _, r := range ranges {
 		around(r.First, r.Last)

@@ -96,8 +96,7 @@ func (c *Chain) judgeProblem(e *Entry) {
 	if e.GoesOn() || !e.HasFiring {
 		e.LaterSuccess = c.laterSuccess(e)
 	}
-	everyFiringCounts := e.HasFiring && !c.Mark.IsZero() && !e.Since().Before(c.Mark)
-	e.IsProblem = c.isUnwanted(e) && (e.LaterSuccess == nil || everyFiringCounts)
+	e.IsProblem = c.isUnwanted(e) && (e.LaterSuccess == nil || e.counts)
 }
 
 // isUnwanted reports whether an entry is undone or unknown for a reason that should be reported. That excludes what a person

@@ -23,9 +23,10 @@ type Chain struct {
 	CompleteAfter time.Time
 	// IsOfHost is set if each host of a cluster has its own firings.
 	IsOfHost bool
-	// Mark is set only for a chain with onMissed: run-all. An undone firing that was due or repeated at Mark or later remains
-	// a problem even if later firings succeed.
-	Mark time.Time
+	// Mark is set only for a chain with onMissed: run-all.
+	Mark Mark
+	// EarlierProblems is the Mark.Problems that a ledger of the firings before Period has produced.
+	EarlierProblems []Range
 }
 
 // Job is one job of a Chain, with its records in any order.
@@ -74,7 +75,8 @@ func (j *Job) Add(r history.Record) {
 
 // index finds the records of a job by their firing.
 type index struct {
-	before []int // the positions of the jobs that the job follows
+	position int   // in Chain.Jobs
+	before   []int // the positions of the jobs that the job follows
 
 	runs       map[int64][]*history.Run // oldest attempt first
 	misses     map[int64]*history.Missed
@@ -95,7 +97,7 @@ func key(firing time.Time) int64 { return firing.UnixMilli() }
 func (c *Chain) buildIndex() {
 	position := make(map[string]int, len(c.Jobs))
 	for i, j := range c.Jobs {
-		j.index = index{runs: make(map[int64][]*history.Run, len(j.Runs))}
+		j.index = index{position: i, runs: make(map[int64][]*history.Run, len(j.Runs))}
 		for _, name := range j.After {
 			if k, isKnown := position[name]; isKnown {
 				j.before = append(j.before, k)

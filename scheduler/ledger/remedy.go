@@ -24,7 +24,7 @@ const (
 	Continue
 	// Approve asks for a new decision on an approval.
 	Approve
-	// Reschedule means that the present schedule lacks the firing. A firing that has a run can still be repeated.
+	// Reschedule means that the present schedule lacks the firing, which has no run to repeat.
 	Reschedule
 	// Start starts the job or its chain anew, because there is no firing to repeat.
 	Start
@@ -45,7 +45,7 @@ type Remedy struct {
 
 // remedyOf chooses the remedy of a job that has not done its work.
 func (c *Chain) remedyOf(e *Entry, r *Round) Remedy {
-	hasBegun := len(c.Jobs) > 1 && r.Has(func(other *Entry) bool { return other.Run != nil }) // A user may have begun the round.
+	hasBegun := r.Has(func(other *Entry) bool { return other.Run != nil }) // It needs no place in the present schedule then.
 	values := e.valuesRemedy()
 	switch {
 	case e.Cause == Blocked && !c.mayBeDoneByHand(e):

@@ -15,6 +15,8 @@ import (
 type Round struct {
 	Firings
 	Entries []Entry // one for each job of the chain
+
+	isBehindStop []bool // for each entry; see Repeats
 }
 
 // The values of Entry.Why that several rules share.
@@ -30,17 +32,19 @@ func (c *Chain) roundOf(f Firings) Round {
 	for _, j := range c.Jobs {
 		r.Entries = append(r.Entries, c.entryOf(j, &r))
 	}
+	c.markLostRecords(&r)
 	r.markPassedOver()
 	for i := range r.Entries {
 		e := &r.Entries[i]
 		c.decideStanding(e, &r)
 		r.findStop(e)
+		e.counts = c.Mark.counts(e, f.sample())
 		c.judgeProblem(e)
 	}
 	for i := range r.Entries {
 		if e := &r.Entries[i]; e.IsStop || e.IsProblem || e.GoesOn() && e.Failure != nil {
 			e.Remedy = c.remedyOf(e, &r)
-			e.Remedy.NeedsCheck = e.Standing == Unknown || e.IsStop && r.Doubt() != ""
+			e.Remedy.NeedsCheck = e.Standing == Unknown || r.Repeats(e) && r.Doubt() != ""
 		}
 	}
 	return r
@@ -62,6 +66,11 @@ func (r *Round) follows(j *Job, matches func(*Entry) bool) bool {
 	return slices.ContainsFunc(j.before, func(k int) bool { return matches(&r.Entries[k]) })
 }
 
+// isDue reports whether all jobs before a job have succeeded.
+func (r *Round) isDue(j *Job) bool {
+	return !r.follows(j, func(b *Entry) bool { return b.Cause != Succeeded })
+}
+
 // Select returns the matching entries.
 func (r *Round) Select(matches func(*Entry) bool) (entries []*Entry) {
 	for i := range r.Entries {
@@ -80,7 +89,7 @@ func (r *Round) Has(matches func(*Entry) bool) bool { return len(r.Select(matche
 func (r *Round) Doubt() string {
 	for i := range r.Entries {
 		e := &r.Entries[i]
-		if e.Standing == Unknown && (e.IsStop || e.IsBehindStop && e.Run != nil && e.Run.Outcome == history.Lost) {
+		if e.Standing == Unknown && (e.IsStop || r.Repeats(e) && e.Run != nil && e.Run.Outcome == history.Lost) {
 			return e.Why
 		}
 	}
@@ -191,16 +200,27 @@ func (e *Entry) manualSuccess() *history.Run {
 	return nil
 }
 
-// findStop decides what a repair would do with a job. A repair begins at the earliest jobs that are undone or unknown, and
-// also starts the steps after them, except those that are done.
+// findStop decides whether a repair begins at a job. It begins at the earliest jobs that are undone or unknown.
 func (r *Round) findStop(e *Entry) {
-	isReached := r.follows(e.Job, func(b *Entry) bool { return b.IsStop || b.IsBehindStop })
-	switch {
-	case isReached && e.Standing == Done:
-		e.IsKept = true
-	case isReached:
-		e.IsBehindStop = true
-	default:
+	if !r.follows(e.Job, r.Repeats) {
 		e.IsStop = e.IsLeft()
+		return
 	}
+	if r.isBehindStop == nil {
+		r.isBehindStop = make([]bool, len(r.Entries))
+	}
+	r.isBehindStop[e.Job.position] = true
+}
+
+// Repeats reports whether a repair of the round starts a job: a stop, or a later step that is not done.
+func (r *Round) Repeats(e *Entry) bool { return e.IsStop || r.IsBehindStop(e) && e.Standing != Done }
+
+// IsBehindStop reports whether a job follows one that a repair of the round starts.
+func (r *Round) IsBehindStop(e *Entry) bool {
+	return r.isBehindStop != nil && r.isBehindStop[e.Job.position]
+}
+
+// HasOlderResult reports whether the result of a step is from before the last repeat of an earlier job.
+func (r *Round) HasOlderResult(e *Entry) bool {
+	return e.Run != nil && r.follows(e.Job, func(b *Entry) bool { return e.Run.RepeatedAt.Before(b.repeatedAt) })
 }

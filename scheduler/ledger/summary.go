@@ -15,8 +15,9 @@ import (
 // A summary stays valid as long as the job's only new records are scheduled results of later firings.
 func (l *Ledger) Summary(job string) (summary []Entry) {
 	type kind struct {
-		standing                                                              Standing
-		hasFailure, hasFiring, isProblem, wasProblem, isOvertaken, needsCheck bool
+		standing                                                                      Standing
+		action                                                                        Action
+		hasFailure, hasFiring, isProblem, wasProblem, isOvertaken, needsCheck, counts bool
 	}
 	position := make(map[kind]int)
 	outage := NewestOutage(l.Of(job))
@@ -24,7 +25,7 @@ func (l *Ledger) Summary(job string) (summary []Entry) {
 		if !e.IsProblem && e.LaterSuccess != nil && e.LaterSuccess != outage {
 			continue
 		}
-		k := kind{e.Standing, e.Failure != nil, e.HasFiring, e.IsProblem, e.WasProblem(), e.LaterSuccess != nil, e.Remedy.NeedsCheck}
+		k := kind{e.Standing, e.Remedy.Action, e.Failure != nil, e.HasFiring, e.IsProblem, e.WasProblem(), e.LaterSuccess != nil, e.Remedy.NeedsCheck, e.counts}
 		i, isKnown := position[k]
 		if !isKnown {
 			position[k], summary = len(summary), append(summary, *e)
@@ -76,9 +77,10 @@ const outageKept = time.Hour
 // older records.
 func (l *Ledger) Reach() time.Time {
 	c := l.chain
-	reach := cmp.Or(c.Mark, c.Now)
+	oldest := cmp.Or(c.Mark.Oldest(), c.Now)
+	reach := oldest
 	for _, j := range c.Jobs {
-		from := timing.Earlier(cmp.Or(c.Mark, c.Now), l.newestOutageOf(j))
+		from := timing.Earlier(oldest, l.newestOutageOf(j))
 		reach = timing.Earlier(reach, from)
 		for _, e := range l.Of(j.Name) {
 			if e.Since().After(from) { // A user may have repeated a much older firing.

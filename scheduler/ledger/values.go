@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -26,11 +27,18 @@ func (j *Job) splitTrials(runs, earlierTrials []*history.Run) (own, trials []*hi
 	if len(runs) == 0 || runs[0].RepeatedAt.IsZero() {
 		return j.split(runs, earlierTrials, true)
 	}
-	wasDue := j.missOf(runs[0].Firing) != nil
-	for skip := range j.skipsOf(runs[0].Firing) {
-		wasDue = wasDue || skip.Code == outcome.CodePaused
+	return j.split(runs, earlierTrials, j.wasDue(runs[0].Firing))
+}
+
+// wasDue reports whether a firing is on record as missed, or as skipped by a pause or a failure. The first run for such a firing
+// does not define its values.
+func (j *Job) wasDue(firing time.Time) bool {
+	for skip := range j.skipsOf(firing) {
+		if skip.Code == outcome.CodePaused || skip.Code == outcome.CodeLastFailed {
+			return true
+		}
 	}
-	return j.split(runs, earlierTrials, wasDue)
+	return j.missOf(firing) != nil
 }
 
 func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trials []*history.Run) {

@@ -2,10 +2,7 @@ package judge
 
 import (
 	"slices"
-	"strings"
 	"time"
-
-	"github.com/yacron2/yacron2/api"
 )
 
 // The rules in this file work like an external monitor. They compare what the jobs wrote with what the receiver of
@@ -187,24 +184,9 @@ func noRecovery(e *Evidence) Verdict {
 		v.Cases++
 		stillFails := slices.ContainsFunc(e.runsOf(in.Job), func(r Run) bool { return r.Start.After(e.Healed) && r.Exit != 0 })
 		repaired := in.Job == "" || e.job(in.Job).Name != "" && e.hasRecovered(in.Job) && !stillFails
-		if in.ended.IsZero() && repaired && !e.isTrueLastMessage(in.Problem) && !e.wipedAfter(in.sender, in.began) {
+		if in.ended.IsZero() && repaired && !e.wipedAfter(in.sender, in.began) {
 			v.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, but no node sent its end: %s", in.Key, in.began, in.Cause)
 		}
 	}
 	return v
-}
-
-// isTrueLastMessage reports whether a message rightly says that a firing was never done, and that its record is gone. Such a
-// message has no end. The job and the firing come from the end of the key, because a message that another node has taken
-// over has no list of jobs.
-func (e *Evidence) isTrueLastMessage(p Problem) bool {
-	rest, instant, _ := strings.CutLast(p.Key, "\t")
-	_, job, _ := strings.CutLast(rest, "\t")
-	firing, err := time.Parse(time.DateTime+"Z07:00", instant)
-	if p.Code != api.CodeUndoneForgotten || e.job(job).Name == "" || err != nil {
-		return false
-	}
-	return !slices.ContainsFunc(e.runsOf(job), func(r Run) bool {
-		return r.Firing.Equal(firing) && r.succeeded() && len(e.healthy([]string{r.Node}, r.Start, r.End.Add(slack))) > 0 // A fault can lose its record.
-	})
 }

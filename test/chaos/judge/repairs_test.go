@@ -87,21 +87,3 @@ func TestFiringThatHasSucceededIsNotUndone(t *testing.T) {
 	w.Undone[0].Firing = run.Firing
 	assert.Len(t, wrongStanding(&w.Evidence).Findings, 1, "findings about a firing that has succeeded")
 }
-
-func TestMessageAboutAForgottenFiringNeedsNoEndIfItIsTrue(t *testing.T) {
-	w := healthy()
-	run := w.Runs[0]
-	for _, tt := range []struct {
-		name, job string
-		firing    time.Time
-		isTrue    bool
-	}{
-		{"a firing that never ran", run.Job, run.Firing.Add(-time.Hour), true},
-		{"a firing that succeeded", run.Job, run.Firing, false},
-		{"an unknown job", "unknown", run.Firing, false},
-	} {
-		key := "trouble\tundone-forgotten\ta\t" + tt.job + "\t" + tt.firing.UTC().Format(time.DateTime+"Z")
-		w.Messages = []Message{{At: at(30), Problems: []Problem{{Key: key, Code: api.CodeUndoneForgotten}}}}
-		assert.Equal(t, tt.isTrue, noRecovery(&w.Evidence).Findings == nil, "whether the rule accepts a message about %s", tt.name)
-	}
-}

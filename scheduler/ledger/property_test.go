@@ -1,10 +1,11 @@
-package repair_test
+package ledger_test
 
 import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,7 +58,7 @@ func newStory(t *testing.T, seed uint64) *story {
 	}
 	s := &story{script: newScript(t, jobs), rand: r, isDone: make(map[work]bool), isMoot: make(map[work]bool)}
 	if onMissed == "run-all" {
-		s.chain.Mark = midnight
+		s.chain.Mark.From = midnight
 	}
 	for hour := 1; hour <= lastHour; hour++ {
 		s.now = midnight.Add(time.Duration(hour) * time.Hour)
@@ -70,6 +71,9 @@ func newStory(t *testing.T, seed uint64) *story {
 		}
 		if s.now = s.now.Add(10 * time.Minute); r.IntN(4) == 0 {
 			s.intervene()
+		}
+		if !s.chain.Mark.IsZero() && r.IntN(6) == 0 {
+			s.chain.Mark = s.ledger().NextMark(s.now)
 		}
 	}
 	if r.IntN(4) == 0 { // An edit adds firings to the schedule.
@@ -149,8 +153,19 @@ func (s *story) intervene() {
 	case 2:
 		s.addRun(s.chain.Jobs[s.rand.IntN(len(s.chain.Jobs))], time.Time{}, time.Time{}, history.Success)
 	case 3:
-		if hasRun := slices.ContainsFunc(first.Runs, func(r *history.Run) bool { return r.Firing.Equal(firing) }); hasRun && len(s.chain.Jobs) == 1 {
-			s.addRun(first, firing, s.now, history.Success).Values = &history.RunValues{Set: map[string]string{"MODE": "dry"}}
+		if slices.ContainsFunc(first.Runs, func(r *history.Run) bool { return r.Firing.Equal(firing) }) {
+			s.runTrial(firing)
+		}
+	}
+}
+
+// runTrial repeats a round with a different value, which the steps receive. Half of the trials lack the flag, as in version 0.12.
+func (s *story) runTrial(firing time.Time) {
+	repeatedAt, hasFlag, dry := s.now, s.rand.IntN(2) == 0, map[string]string{"MODE": "dry"}
+	for _, j := range s.chain.Jobs {
+		run := s.addRun(j, firing, repeatedAt, history.Success)
+		if run.Trial, run.Values = hasFlag, (&history.RunValues{Set: dry}); j.IsStep() {
+			run.Values = &history.RunValues{Received: dry}
 		}
 	}
 }
@@ -315,4 +330,75 @@ func TestSummaryKeepsTheProblems(t *testing.T) {
 			assert.Equal(t, problemsOf(whole, j.Name), problemsOf(ledger.Read(later), j.Name), "the problems of %s", j.Name)
 		}
 	})
+}
+
+// problems returns the firings that are a problem for some job.
+func (s *story) problems() (firings []time.Time) {
+	for _, r := range s.ledger().Rounds {
+		if r.Has(func(e *ledger.Entry) bool { return e.IsProblem }) {
+			firings = slices.AppendSeq(firings, r.All)
+		}
+	}
+	return firings
+}
+
+func forEachMarkedStory(t *testing.T, check func(*testing.T, *story)) {
+	forEachStory(t, func(t *testing.T, s *story) {
+		if !s.chain.Mark.IsZero() {
+			s.chain.Jobs[0].Schedule, _ = schedule.Parse("@hourly", schedule.DayMatchAnd) // The constant is valid.
+			check(t, s)
+		}
+	})
+}
+
+func TestMarkKeepsTheProblemsThroughRetention(t *testing.T) {
+	forEachMarkedStory(t, func(t *testing.T, s *story) {
+		want := s.problems()
+		s.chain.Mark = s.ledger().NextMark(s.now)
+		assert.Equal(t, want, s.problems(), "problems with the new mark")
+
+		isOld := func(firing time.Time) bool { return firing.Before(midnight.Add(lastHour / 2 * time.Hour)) }
+		for _, j := range s.chain.Jobs {
+			j.Runs = slices.DeleteFunc(j.Runs, func(run *history.Run) bool { return isOld(run.Firing) })
+			j.Misses = slices.DeleteFunc(j.Misses, func(m *history.Missed) bool { return isOld(m.Firing) })
+			j.Skips = slices.DeleteFunc(j.Skips, func(skip scheduler.Skip) bool { return isOld(skip.Firing) })
+		}
+		assert.Equal(t, want, s.problems(), "problems without the older records")
+	})
+}
+
+func TestNewFirstStepHidesNoProblem(t *testing.T) {
+	forEachMarkedStory(t, func(t *testing.T, s *story) {
+		s.chain.Mark = s.ledger().NextMark(s.now)
+		want, former := s.problems(), s.chain.Jobs[0]
+		first := *former.Job
+		first.Name, former.After = "prepare", []string{"prepare"}
+		s.chain.Jobs = slices.Insert(s.chain.Jobs, 0, &ledger.Job{Job: &first})
+		assert.Equal(t, want, s.problems(), "problems")
+	})
+}
+
+// The hooks, sla and the metrics follow Results, so it must name the newest firing however the runs overlap.
+func TestLatestResultIsThatOfTheNewestFiring(t *testing.T) {
+	forEachStory(t, func(t *testing.T, s *story) {
+		j := s.chain.Jobs[0]
+		runs := slices.DeleteFunc(slices.Clone(j.Runs), func(run *history.Run) bool { return run.Firing.IsZero() })
+		s.rand.Shuffle(len(runs), func(a, b int) { runs[a], runs[b] = runs[b], runs[a] })
+		for i, run := range runs {
+			run.FinishedAt = s.now.Add(time.Duration(i) * time.Second)
+		}
+		newest := slices.MaxFunc(runs, func(a, b *history.Run) int { return a.Firing.Compare(b.Firing) })
+		results := ledger.Results(j.Job, runs)
+		assert.Equal(t, s.ledger().At(newest.Firing).Entries[0].Run, results[len(results)-1], "latest result")
+	})
+}
+
+func TestMarkIsBounded(t *testing.T) {
+	s := newScript(t, "- {name: a, schedule: '@hourly', command: x, onMissed: run-all}\n")
+	for hour := 1; hour < 100; hour += 2 {
+		s.apply(strings.Fields(fmt.Sprintf("a failure %dh", hour)))
+	}
+	s.apply([]string{"mark"})
+	assert.LessOrEqual(t, len(s.chain.Mark.Problems), ledger.MaxRanges, "ranges")
+	assert.EqualValues(t, 50, s.chain.Mark.Count(), "listed firings")
 }

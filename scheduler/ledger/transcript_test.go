@@ -1,4 +1,4 @@
-package repair_test
+package ledger_test
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -28,7 +27,7 @@ import (
 //	plan [OPTION...]     adds the events in its input, and prints the plan for firings up to 100h, or as in from= and to=
 //
 // A time such as 1h30m counts from midnight. An event is a line "JOB EVENT FIRING[..LAST] OPTION=VALUE...", or a setting of
-// the chain. See script.apply. After a change, "go test ./agent/repair -rewrite" updates the results.
+// the chain. See script.apply. After a change, "go test ./scheduler/ledger -rewrite" updates the results.
 func TestTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var s *script
@@ -46,7 +45,7 @@ func TestTranscripts(t *testing.T) {
 			}
 			s.chain.Period = history.Span{First: s.time(args["from"]), Last: s.time(args["to"])}
 			s.chain.Now, s.chain.IsNamed = s.now, d.HasArg("named")
-			s.plan = repair.Plan(&s.chain, repair.Options{Lost: d.HasArg("lost"), Paused: d.HasArg("paused"), Latest: d.HasArg("latest")})
+			s.plan = repair.Plan(&s.chain, repair.Options{Lost: d.HasArg("lost"), Paused: d.HasArg("paused"), Latest: d.HasArg("latest"), OnlyProblems: d.HasArg("problems")})
 			return describe(&s.plan, d.HasArg("firings"))
 		})
 	})
@@ -92,6 +91,14 @@ func (s *script) apply(words []string) {
 		s.chain.Host, s.chain.IsOfHost = words[1], true
 	case "outdated":
 		s.chain.Outdated = "this node has no quorum"
+	case "mark": // This replaces the mark, as the agent does. The first mark begins at midnight.
+		s.chain.Period, s.chain.Now = history.Span{}, s.now
+		s.chain.Mark.From = cmp.Or(s.chain.Mark.From, midnight)
+		s.chain.Mark = ledger.Read(&s.chain.Chain).NextMark(s.now)
+	case "retention":
+		for _, j := range s.chain.Jobs {
+			j.Runs, j.Misses, j.Skips = nil, nil, nil
+		}
 	case "hidden":
 		s.chain.Hidden = true
 	case "dismiss": // This stores the dismissal of the previous plan, as the agent does.
@@ -212,11 +219,4 @@ func describe(plan *api.RepairPlan, withFirings bool) string {
 		lines = append(lines, "passes over dismissals")
 	}
 	return cmp.Or(strings.Join(lines, "\n"), "nothing")
-}
-
-func TestInvalidFingerprints(t *testing.T) {
-	for _, text := range []string{"", "old", "1-", "0-0", "1--1", "7fffffffffffffff-0"} {
-		_, ok := repair.ParseFingerprint(text)
-		assert.False(t, ok, "%q should be refused", text)
-	}
 }
