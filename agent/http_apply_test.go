@@ -3,9 +3,7 @@ package agent
 import (
 	"crypto/ed25519"
 	"encoding/json"
-	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -119,11 +117,10 @@ func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
 func replaceTokenAndSigner(t *testing.T, ownJobs string) {
 	key, err := ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	testutil.Must(t, err)
-	files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "app.env": "A=b\n", "own.yaml": ownJobs}
+	files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "own.yaml": ownJobs}
 	a := startNode(t, "node-a", "apply: {signers: signers, cluster: test}\n", "  authToken: {value: old-token}\n", files,
 		func(o *Options) { o.DataDir = t.TempDir() })
-	envFile := filepath.Join(a.dir, "app.env")
-	version := signedVersion(t, key, "test", fmt.Sprintf("limits: {db: 1}\njobs: [{name: app, schedule: manual, command: 'true', env_file: %q}]", envFile))
+	version := signedVersion(t, key, "test", "limits: {db: 1}\njobs: [{name: app, schedule: manual, command: 'true'}]")
 	applyWith := func(token string, want int) {
 		t.Helper()
 		request, err := http.NewRequestWithContext(t.Context(), "POST", "http://agent/apply", strings.NewReader(version))
@@ -140,11 +137,11 @@ func replaceTokenAndSigner(t *testing.T, ownJobs string) {
 	testutil.Await(t, "the version is in effect", func() bool { return a.config.Load().Version == 1 })
 	before := a.config.Load()
 
-	testutil.Must(t, os.Remove(envFile))
+	a.write("limits.yaml", "limits: {db: 2}")
 	a.write("signers", "")
 	a.write("web.yaml", "web: {listen: 'unix://"+a.socket+"', authToken: {value: new-token}}\n")
 	if err := a.Reload(t.Context()); err == nil {
-		t.Fatal("the reload has not reported the missing env_file")
+		t.Fatal("the reload has not reported the limit that the applied files define too")
 	}
 	if !a.loaded.Load().SettingsLoaded {
 		t.Error("the status says that the old settings stay")
@@ -156,6 +153,6 @@ func replaceTokenAndSigner(t *testing.T, ownJobs string) {
 	assert.Equal(t, before.JobSetID, after.JobSetID, "job-set ID")
 	assert.True(t, slices.Equal(after.Jobs, before.Jobs), "the agent should keep the same job objects")
 
-	a.write("app.env", "A=c\n")
+	a.write("limits.yaml", "jobs: []")
 	testutil.Must(t, a.Reload(t.Context()))
 }

@@ -123,11 +123,11 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	}
 }
 
-// surroundingsChanged reports whether a job's account, the presence of sendmail or cron, or the status of a former cluster
-// has changed since cfg was loaded.
+// surroundingsChanged reports whether a job's account, the access to an env_file, the presence of sendmail or cron, or the
+// status of a former cluster has changed since cfg was loaded.
 func (a *Agent) surroundingsChanged(ctx context.Context, cfg *config.Config, left leftover) bool {
 	programsChanged := cfg.HasSendmail != report.HasSendmail() || config.CronChanged(cfg, a.opts.host())
-	return programsChanged || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
+	return programsChanged || cfg.EnvFileRecovered() || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
 }
 
 // accountsChanged checks twice, because a name service that is restarting says that no account exists.

@@ -161,6 +161,19 @@ func withheldRefusal(j *jobspec.Job, inherited, env []string) string {
 	return ""
 }
 
+// skippedRefusal is like withheldRefusal, for the variables in the skipped lines of the job's env_file.
+func skippedRefusal(j *jobspec.Job, env []string) string {
+	if len(j.SkippedVariables) == 0 {
+		return ""
+	}
+	for _, name := range j.Command.RequiredVariables() {
+		if slices.Contains(j.SkippedVariables, name) && !hasVariable(env, name) {
+			return j.SkippedText(name) + ": " + jobspec.SkippedHint(name)
+		}
+	}
+	return ""
+}
+
 // reportedEnvironment returns Event.Environ.
 func (active *activeRun) reportedEnvironment(host runHost) []string {
 	if !hasRunReports(active.job) || len(active.job.Environment) == 0 {

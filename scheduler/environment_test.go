@@ -166,6 +166,29 @@ func TestRunThatReadsAWithheldVariableIsRefused(t *testing.T) {
 	}
 }
 
+func TestRunThatReadsASkippedVariableIsRefused(t *testing.T) {
+	for name, c := range map[string]struct {
+		line      string
+		inherited []string
+		own       []jobspec.EnvVar
+		isRefused bool
+	}{
+		"skipped":            {line: "rm data/$SUBDIR", isRefused: true},
+		"with a default":     {line: "rm data/${SUBDIR-tmp}"},
+		"different variable": {line: "rm data/$OTHER"},
+		"inherited":          {line: "rm data/$SUBDIR", inherited: []string{"SUBDIR=tmp"}},
+		"set by the job":     {line: "rm data/$SUBDIR", own: []jobspec.EnvVar{{Key: "SUBDIR", Value: "tmp"}}},
+	} {
+		job := &jobspec.Job{Command: jobspec.Command{Line: c.line}, Environment: c.own, EnvFile: "app.env", SkippedVariables: []string{"SUBDIR"}}
+		refusal := (&activeRun{job: job}).spec(runHost{environ: c.inherited}, time.Now()).Refusal
+		if c.isRefused {
+			assert.Contains(t, refusal, "the command reads SUBDIR, whose line in env_file app.env is skipped", name)
+		} else {
+			assert.Empty(t, refusal, name)
+		}
+	}
+}
+
 func TestPasswordInTheCommandIsMasked(t *testing.T) {
 	job := &jobspec.Job{Command: jobspec.Command{Line: "curl https://app:long-password@host"}, MaskSecrets: true}
 	spec := (&activeRun{job: job}).spec(runHost{}, time.Now())

@@ -115,7 +115,7 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 	} else {
 		spec.Argv, spec.Env = job.Argv(spec.Env)
 	}
-	spec.Refusal = cmp.Or(active.valueError, spec.Refusal, withheldRefusal(job, host.environ, spec.Env))
+	spec.Refusal = cmp.Or(active.valueError, spec.Refusal, withheldRefusal(job, host.environ, spec.Env), skippedRefusal(job, spec.Env))
 	return spec
 }
 

@@ -165,12 +165,13 @@ func (r *fileReader) belongsToHost(f *file, e entry) bool {
 // bundled reports whether the job is one of a Bundle.
 func (b *jobBuilder) bundled() bool { return b.own.src != nil && b.own.src.bundle != nil }
 
-// checkMachine rejects a job of a Bundle that this node would have to run, and cannot.
+// checkMachine rejects a job of a Bundle that this node would have to run, and cannot. An unusable env_file
+// only disables its jobs.
 func (b *jobBuilder) checkMachine() {
 	if j := b.job; !b.trial || !b.bundled() || j.Excluded || !j.Enabled && j.DisabledReason == "" {
 		return
 	}
-	if cause := b.job.DisabledReason; cause != "" {
+	if cause := b.job.DisabledReason; cause != "" && !b.lacksFile {
 		b.fail(cmp.Or(b.all.get("user"), b.all.get("group")).pos, "user", cause, "add it, or restrict the job with nodes")
 	}
 	b.all.each(b.checkSecretFile)

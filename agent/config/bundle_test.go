@@ -128,7 +128,6 @@ func TestTrialNeedsWhatEligibleJobsNeed(t *testing.T) {
 	for keys, want := range map[string]string{
 		", user: nobody-at-all": `there is no user "nobody-at-all"`,
 		", onFailure: {report: {slack: {url: {fromFile: /does/not/exist}}}}": `cannot read the secret file "/does/not/exist"`,
-		", env_file: /does/not/exist":                                        "env_file /does/not/exist",
 	} {
 		_, diags := loadApplied(t, "", true, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, keys)})
 		wantProblem(t, diags.Errors(), want)

@@ -77,6 +77,7 @@ type Config struct {
 
 	inputs      inputFiles
 	lookups     lookups
+	envFiles    envFiles
 	largeFiles  map[string]largeFile // by absolute path
 	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
 	lackingFile []*jobspec.Job       // disabled because of a file, not of an account; see Sources.Starting

@@ -332,3 +332,7 @@ func inputText(s string) string {
 	text := strings.NewReplacer(`\%`, "%", "%", "\n").Replace(s)
 	return strings.TrimSuffix(text, "\n") + "\n"
 }
+
+func isQuoted(s string) bool {
+	return len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
+}

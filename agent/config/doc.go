@@ -28,7 +28,7 @@
 //	paths*.go, tlsfiles.go     check the paths and certificates that the configuration names
 //	jobsetid.go                the hash with which nodes compare their jobs
 //
-// A key or section with rules of its own has a file that is named after it, such as schedule.go, environment.go,
+// A key or section with rules of its own has a file that is named after it, such as schedule.go, env_file*.go,
 // report.go, web.go and cluster.go. account.go handles user and group, and job_constraints.go handles nodes and
 // resource limits. job_script.go handles script and files, and shipped.go reads the files that these keys name.
 //

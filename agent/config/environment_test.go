@@ -122,30 +122,6 @@ func TestLongParameterDefault(t *testing.T) {
 	}
 }
 
-func TestEnvFileNotesForeignSyntax(t *testing.T) {
-	for name, c := range map[string]struct{ value, note string }{
-		"comment":             {"6432  # the pooler", "line 1: the #"},
-		"comment after a tab": {"6432\t# the pooler", "line 1: the #"},
-		"reference":           {"${HOST}:80", "not expanded"},
-		"continued line":      {`one \`, "backslash"},
-		"colour":              {"#fff", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			cfg, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", env_file: app.env")), goldenFile{"app.env", "A=" + c.value + "\n"})
-			notes := diags.only(Note).Error()
-			require.Equal(t, notes, diags.Error(), "all diagnostics should be notes")
-			if c.note == "" {
-				require.Empty(t, notes, "notes")
-			} else {
-				require.Contains(t, notes, c.note, "notes")
-			}
-			if got := cfg.Jobs[0].Environment[0].Value; got != c.value {
-				t.Errorf("the value is %q", got)
-			}
-		})
-	}
-}
-
 func TestEnvFileWithExport(t *testing.T) {
 	cfg := mustLoad(t, testHost{},
 		yamlFile(oneJob("name: a, schedule: manual, command: x, env_file: vars.env, environment: {OWN: job}, parameters: [{name: P, default: p}]")),
@@ -159,12 +135,7 @@ export OWN=file
 export P=file
 G="plain"
 `})
-	got := map[string]string{}
-	for _, v := range cfg.Jobs[0].Environment {
-		if jobspec.IsVariableName(v.Key) {
-			got[v.Key] = v.Value
-		}
-	}
+	got := variablesOf(t, cfg, "a")
 	assert.Equal(t, map[string]string{"A": "1", "B": "two words", "C": "$c", "D": "", "OWN": "job", "P": "p", "G": "plain"}, got, "variables")
 	assert.Equal(t, "v1:832dd47ed41a9779fd07066e629f50311e021ae3e0d3d2b96f20c0db464e3b6f", cfg.JobSetID, "the ID that 0.10.0 prints")
 }

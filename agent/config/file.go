@@ -63,6 +63,7 @@ type rawJob struct {
 	job      *jobspec.Job     // set by build
 
 	writtenCommand  *node // the list in command before the variable of the family was substituted, or nil
+	lacksFile       bool  // the job is disabled because it cannot use a file
 	inheritsNothing bool  // an entry of the machine's crontabs does not get the agent's environment
 }
 

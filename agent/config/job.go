@@ -68,6 +68,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.environment()
 	b.namesWithoutEnvFile()
 	b.parameters()
+	b.warnOfSkippedVariables()
 	b.poll()
 	b.impliedDefaults()
 	b.noteUncapturedRules()

@@ -22,13 +22,20 @@ type fileProblem struct {
 // the job needs the file.
 func (b *jobBuilder) unusableFile(p fileProblem, needed bool) {
 	newVersion := b.bundled() && !b.own.src.bundle.WasInEffect
-	switch {
-	case !b.starting || newVersion:
+	if !b.starting || newVersion {
 		b.fail(p.at, p.key, p.message, p.hint)
-	case !needed:
-		b.warn(p.at, p.key, p.message, p.hint)
-	default:
-		b.disable(&node{pos: p.at}, p.key, p.message, nil)
-		b.cfg.lackingFile = append(b.cfg.lackingFile, b.job)
+		return
 	}
+	b.continueWithout(p, needed)
+}
+
+// continueWithout warns of a problem with a file, and disables the job if it needs the file.
+func (b *jobBuilder) continueWithout(p fileProblem, needed bool) {
+	if !needed {
+		b.warn(p.at, p.key, p.message, p.hint)
+		return
+	}
+	b.disable(&node{pos: p.at}, p.key, p.message, nil)
+	b.lacksFile = true
+	b.cfg.lackingFile = append(b.cfg.lackingFile, b.job)
 }

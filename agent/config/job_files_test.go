@@ -18,7 +18,7 @@ func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
 		jobs := "jobs: [{" + plainJob + "}, " + numbered(2, flowJob(keys)) + "]"
 		dir := directoryWith(t, map[string]string{"a.yaml": jobs, "broken.txt": "2030-13-45\n"})
 		if cfg, _ := Load(Sources{Dirs: []string{dir}}); cfg != nil {
-			t.Errorf("%s: a reload accepts it", keys)
+			t.Errorf("%s: validate accepts it", keys)
 		}
 		cfg, diags := Load(Sources{Dirs: []string{dir}, Starting: true})
 		require.NotNil(t, cfg, "%s: the configuration should load at the start:\n%v", keys, diags)
@@ -39,7 +39,7 @@ func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
 
 func TestNewVersionNeedsItsFilesAtTheStart(t *testing.T) {
 	dir := directoryWith(t, map[string]string{"host.yaml": "dataDir: /data\napply: {signers: signers}\n", "signers": ""})
-	files := map[string][]byte{"a.yaml": []byte(oneJob(plainJob + ", env_file: /absent/a.env"))}
+	files := map[string][]byte{"a.yaml": []byte(oneJob(plainJob + ", files: [absent.sql]"))}
 	for _, wasInEffect := range []bool{true, false} {
 		applied := func(string) (*Bundle, error) { return &Bundle{Version: 1, Files: files, WasInEffect: wasInEffect}, nil }
 		cfg, diags := Load(Sources{Dirs: []string{dir}, Starting: true, Applied: applied})

@@ -32,6 +32,9 @@ type jobReader struct {
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs
 
+	inAgent         bool               // an agent is starting or reloading, as opposed to a command that checks the files
+	earlierEnvFiles map[string]envFile // of Sources.Previous, by path
+
 	mailedEntries map[pos]crontabEntry // see mailCopiedEntry
 
 	shipper        *shipper

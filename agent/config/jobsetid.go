@@ -54,7 +54,7 @@ func canonicalJobs(jobs []*jobspec.Job) iter.Seq[canonical] {
 	return func(yield func(canonical) bool) {
 		var names []string
 		for i, j := range jobs {
-			if i == 0 || !identical(j.Environment, jobs[i-1].Environment) {
+			if i == 0 || !identical(j.Environment, jobs[i-1].Environment) || !identical(j.Implied.LineNames, jobs[i-1].Implied.LineNames) {
 				names = variableNames(j)
 			}
 			if !yield(canonicalJob(j, names)) {
@@ -148,8 +148,8 @@ type canonicalRetry struct {
 // variableNames returns the sorted names in a job's environment. The result is never nil.
 func variableNames(j *jobspec.Job) []string {
 	names := lists.Map(j.Environment, nameOfVariable)
-	if written := j.Implied.WrittenNames; written != nil {
-		names = slices.Concat(written, lists.Map(j.Parameters, func(p jobspec.Parameter) string { return p.Name }))
+	if written := j.Implied.Names(); written != nil {
+		names = append(lists.Map(j.Parameters, func(p jobspec.Parameter) string { return p.Name }), written...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -22,6 +22,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.lackingFile = old.lackingFile
 	out.Ambiguities = old.Ambiguities
 	out.inputs = old.inputs
+	out.envFiles = old.envFiles
 	out.largeFiles = old.largeFiles
 	out.JobFiles = old.JobFiles
 	out.overrides = old.overrides

@@ -41,8 +41,8 @@ type Sources struct {
 	// GetsApply says that the host is about to get an apply section, so its jobs may refer to applied ones.
 	GetsApply bool
 
-	// Starting says that the agent has no earlier configuration to keep. A job whose env_file, except file or
-	// script cannot be used is then disabled, unless it is from a Bundle that has never been in effect.
+	// Starting says that the agent has no earlier configuration to keep. A job whose except file or script cannot be
+	// used is then disabled, unless it is from a Bundle that has never been in effect. So is any job without its env_file.
 	Starting bool
 
 	// RefuseAmbiguous makes an ambiguous setting an error, unless Previous or the applied Bundle has that setting.
@@ -52,7 +52,8 @@ type Sources struct {
 	// Role returns what the member list in a data directory says about this node. It may be nil.
 	Role func(dataDir string) Role
 
-	// Previous is the configuration in effect, or nil. Its accounts are used if the name service does not answer.
+	// Previous is the configuration in effect, or nil. Its accounts are used if the name service does not answer, and
+	// its values of an env_file if that file cannot be used.
 	Previous *Config
 	// CrontabAccounts returns Config.CrontabAccounts of the last agent that used a data directory. It may be nil, and
 	// is called only without Previous.
@@ -153,7 +154,10 @@ func newLoader(sources Sources) *loader {
 	if sources.Previous != nil {
 		host.last = sources.Previous.lookups
 		d.ambiguities.inEffect = sources.Previous.Ambiguities
+		jobs.earlierEnvFiles = sources.Previous.envFiles.values
 	}
+	jobs.inAgent = sources.Starting || sources.Previous != nil
+	cfg.envFiles = envFiles{values: map[string]envFile{}, unusable: map[string]bool{}}
 	jobs.onlyJob = sources.OnlyJob
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)

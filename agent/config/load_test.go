@@ -91,7 +91,7 @@ jobs:
     onFailure: {retry: {maximumRetries: -1, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 2, jitter: 0.5}}
   - {name: plain, command: "0777", schedule: "  0 0 *  * * "}
   - {name: local, command: x, schedule: "@daily", utc: no}
-`), goldenFile{"vars.env", "# first\nA = file \nE=x=y \n=odd\nF=\"q\"\r\n"})
+`), goldenFile{"vars.env", "# first\nA = file \nE=x=y \nF=\"q\"\r\n"})
 	uid, gid := uint32(1001), uint32(7)
 	want := &jobspec.Job{
 		Name: "full", Command: jobspec.Command{Argv: []string{"echo", "0777", "yes", "~", "1e3", "null"}},
@@ -100,7 +100,7 @@ jobs:
 		ConcurrencyPolicy: jobspec.Replace, ClusterPolicy: election.EveryNode,
 		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20, MaskSecrets: true,
 		EnvFile: "vars.env",
-		Environment: []jobspec.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
+		Environment: []jobspec.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"},
 			{Key: "F", Value: "q"}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
 		User: &jobspec.Identity{Name: "alice"}, Group: &jobspec.Identity{ID: 7, IsID: true},
 		RunAs:       &jobspec.RunAs{UID: &uid, GID: &gid, Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"},

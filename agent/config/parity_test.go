@@ -161,6 +161,7 @@ func TestParity(t *testing.T) {
 		for _, cfg := range []*Config{fromYAML, fromHCL} { // each was loaded from a directory of its own
 			cfg.Ambiguities = Ambiguities{} // they name the file
 			cfg.PatternDirs = nil
+			cfg.envFiles = envFiles{}
 			if cfg.Files, cfg.JobFiles = nil, nil; cfg.Apply != nil {
 				cfg.Apply.Signers = filepath.Base(cfg.Apply.Signers)
 			}

@@ -123,6 +123,7 @@ func (c *Config) appliedID() string {
 		if j.Version != 0 {
 			jobs[i] = new(*j)
 			jobs[i].Environment = nil
+			jobs[i].Implied.LineNames = nil
 		}
 	}
 	return strconv.FormatInt(c.Version, 10) + "/" + jobSetID(jobs)

@@ -96,7 +96,10 @@ type Job struct {
 	// share the slice.
 	Environment []EnvVar
 	// EnvFile is env_file as configured, if this node reads such a file for the job.
-	EnvFile     string `json:"-"`
+	EnvFile string `json:"-"`
+	// SkippedVariables lists the variables in the lines of EnvFile that are skipped, such as "export A=$B".
+	SkippedVariables []string `json:"-"`
+
 	Parameters  []Parameter
 	User, Group *Identity
 	// WithheldEnv is set if the job runs under a different account. The job then inherits neither
@@ -164,12 +167,23 @@ type Implied struct {
 	// WrittenNames lists the variables of env_file and environment as they are written, such as "export A", possibly
 	// with duplicates. It is nil unless env_file uses export.
 	WrittenNames []string
+	// LineNames is like WrittenNames, but is set whenever the names that begin the lines of env_file differ from its
+	// variables. The fingerprint by which workers agree covers WrittenNames, but not LineNames.
+	LineNames []string
 	// WrittenArgv is Command.Argv before the variable of forEach was substituted. It is nil without forEach.
 	WrittenArgv []string
 	// WithoutEnvFile has the names of the variables in the key environment. It is nil unless the job has an env_file.
 	WithoutEnvFile []EnvVar
 	// WrittenLabels also has the labels that null removes, with that word as their text. It is nil if there are none.
 	WrittenLabels map[string]string
+}
+
+// Names returns WrittenNames, or else LineNames. It returns nil if the job-set ID uses the names in Job.Environment.
+func (i *Implied) Names() []string {
+	if i.WrittenNames != nil {
+		return i.WrittenNames
+	}
+	return i.LineNames
 }
 
 // SLA holds limits that trigger a report when exceeded. Zero disables a limit.

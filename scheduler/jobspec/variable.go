@@ -96,6 +96,16 @@ func WithheldHint(name string) string {
 	return "add " + name + ": {fromEnvVar: " + name + "} to environment, or write ${" + name + "-} if the command does not need the agent's value"
 }
 
+// SkippedText says that the command requires one of the job's SkippedVariables.
+func (j *Job) SkippedText(name string) string {
+	return "the command reads " + name + ", whose line in env_file " + j.EnvFile + " is skipped"
+}
+
+// SkippedHint says what to do if a command requires one of the SkippedVariables of its job.
+func SkippedHint(name string) string {
+	return "give " + name + " a literal value in that file or in environment, or write ${" + name + "-} if the command does not need the value"
+}
+
 // MissingValue returns why a run cannot start if the variable has a MissingSource, and otherwise "".
 func (v EnvVar) MissingValue() string {
 	if v.MissingSource == "" {

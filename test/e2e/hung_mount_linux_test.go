@@ -54,6 +54,6 @@ func TestFilesOnAHungMount(t *testing.T) {
 	n.WriteFile("new.yaml", "jobs: [{name: added, schedule: manual, command: 'true'}]")
 	awaitAnswer(t, n, "/jobs", "added")
 	n.WriteFile("new.yaml", "jobs: [{name: added, schedule: manual, command: 'true', env_file: "+share+"/0}]")
-	testcluster.Eventually(t, "status reports the reload", says(n, "status", "The last reload failed"))
+	testcluster.Eventually(t, "status reports the file", says(n, "status", "could not be read within"))
 	n.Stop()
 }
