@@ -25,7 +25,8 @@ firings would move, what work would be dropped, and which pauses, silences and
 problems would end. Nothing is sent to the agent.
 For a value with several lines, it shows the changed lines, or both versions in
 full if they have more than 2,000 lines. With the scope admin, it also shows the
-changed lines of scripts and files. Otherwise it shows their sizes.
+changed lines of scripts and files, except for private keys and .env files.
+Otherwise it shows their sizes.
 
 It also shows changes of onProblem and heartbeat, the jobs whose alerts move to
 a different route, and the routes that match no job.

@@ -29,7 +29,7 @@ func (c *command) addFileDifferences(ctx context.Context, p *plan, jobs []config
 			}
 			compared[name] = true
 			after := next[job.Name].Job.Files.File(name).Content
-			if !isText(after) {
+			if !canShow(name, after) {
 				continue
 			}
 			before, err := c.client.JobFileContent(ctx, job.Name, name)
@@ -40,14 +40,18 @@ func (c *command) addFileDifferences(ctx context.Context, p *plan, jobs []config
 			case err != nil:
 				c.warnf("cannot show the changed lines of %s: %v", plain(name), err)
 				return
-			case isText(before):
+			case canShow(name, before):
 				k.Lines = fileDifference(before, after)
 			}
 		}
 	}
 }
 
-func isText(content []byte) bool { return utf8.Valid(content) && bytes.IndexByte(content, 0) < 0 }
+// canShow reports whether a plan may print the lines of a file. A plan is often stored in the log of a CI job.
+func canShow(name string, content []byte) bool {
+	isText := utf8.Valid(content) && bytes.IndexByte(content, 0) < 0
+	return isText && !sensitive.File(name, content)
+}
 
 // fileDifference returns the lineDifference of two files, or nil if the changed part is too long to compare.
 func fileDifference(beforeText, afterText []byte) []string {

@@ -34,8 +34,8 @@ type Bundle struct {
 
 	WasInEffect bool // this node has loaded it before
 
-	dirs []*os.Root // while it is being packed: where missing files come from
-	size int64      // of the files that came from there
+	dirs  []*os.Root // while it is being packed: where missing files come from
+	total fileTotal  // of the files that came from there
 }
 
 // Pack reads the files of some directories as Load would if they were copied into one, and the files that those refer to.

@@ -58,16 +58,18 @@ func (b *Bundle) add(name string) ([]byte, error) {
 	case !info.Mode().IsRegular():
 		return nil, errors.New("it is not a regular file")
 	}
+	total := b.total.with(sizedFile{shippedName{name: name}, info.Size()})
+	if err := total.check(); err != nil {
+		return nil, err
+	}
 	f, err := found[0].Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, MaxBundleSize-b.size+1))
-	if b.size += int64(len(text)); b.size > MaxBundleSize || len(b.Files) == MaxBundleFiles {
-		return nil, ErrBundleSize
-	}
+	text, err := io.ReadAll(io.LimitReader(f, MaxBundleSize+1)) // The file may have grown.
 	b.Files[name] = text
+	b.total = total
 	return text, err
 }
 

@@ -112,7 +112,7 @@ func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
 func TestPackLimitsAndSecrets(t *testing.T) {
 	t.Parallel()
 	_, _, diags := Pack([]string{directoryWith(t, map[string]string{"a.yaml": "#", "b.yaml": strings.Repeat("#", MaxBundleSize)})}, Sources{})
-	wantProblem(t, diags.Errors(), "limit of 16 MiB or 10000 files")
+	wantProblem(t, diags.Errors(), `the files add up to 16.1 MiB, and the limit is 16 MiB; the largest is "b.yaml"`)
 
 	b, _, diags := Pack([]string{directoryWith(t, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", environment: [{key: PASSWORD, value: hunter2}]")})}, Sources{})
 	wantProblem(t, diags.Warnings(), "contains a secret")

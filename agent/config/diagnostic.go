@@ -332,3 +332,12 @@ func quote(text string) string {
 	}
 	return strconv.Quote(text)
 }
+
+// firstFew lists the first few values for a message, and counts the others.
+func firstFew(values []string) string {
+	const most = 5
+	if more := len(values) - most; more > 0 {
+		values = append(values[:most:most], strconv.Itoa(more)+" more")
+	}
+	return andList(values)
+}

@@ -30,7 +30,7 @@
 //
 // A key or section with rules of its own has a file that is named after it, such as schedule.go, env_file*.go,
 // report.go, web.go and cluster.go. account.go handles user and group, and job_constraints.go handles nodes and
-// resource limits. job_script.go handles script and files, and shipped.go reads the files that these keys name.
+// resource limits. job_script.go handles script and files, and shipped*.go reads the files that these keys name.
 //
 // Diagnostics:
 //

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -132,10 +131,4 @@ func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
 }
 
 // linesText lists the first few line numbers.
-func linesText(lines []string) string {
-	const most = 5
-	if more := len(lines) - most; more > 0 {
-		lines = append(lines[:most:most], strconv.Itoa(more)+" more")
-	}
-	return plural(lines, "line ", "lines ") + andList(lines)
-}
+func linesText(lines []string) string { return plural(lines, "line ", "lines ") + firstFew(lines) }

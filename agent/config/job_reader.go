@@ -39,6 +39,7 @@ type jobReader struct {
 
 	shipper        *shipper
 	sets           memo[shippedSet, *jobfiles.Set]
+	matchedSecrets memo[shippedSet, *fileProblem]
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]
@@ -55,6 +56,7 @@ type jobReader struct {
 func (jr *jobReader) read(raw []rawJob) {
 	jr.cfg.Jobs = make([]*jobspec.Job, len(raw))
 	jr.withheld = jr.withheldJobs(raw)
+	jr.shipper.enforceLimits(raw)
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]

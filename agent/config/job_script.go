@@ -29,6 +29,7 @@ func (b *jobBuilder) shippedFiles() {
 		return
 	}
 	b.job.Files = set
+	b.refuseMatchedSecrets(script, list)
 }
 
 // scriptPath reads the key script as the job's command. It returns the value that names the file, or nil.

@@ -122,7 +122,7 @@ func TestUnusableScriptsAndFiles(t *testing.T) {
 		"command: x, files: [../*]":     "it is not within the configuration directory",
 		"command: x, files: [lib/**/a]": "** is not supported; use one * for each directory level",
 		"command: x, files: ['[*']":     "syntax error in pattern; ",
-		"command: x, files: [large]":    "exceed the limit of 16 MiB or 10000 files",
+		"command: x, files: [large]":    `add up to 16.1 MiB, and the limit is 16 MiB; the largest is "large"`,
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "a.yaml"), []byte("jobs: [{name: a, schedule: '@daily', "+keys+"}]"), 0o600))
 		_, ofHost := Load(Sources{Dirs: []string{dir}, Host: testHost{}})

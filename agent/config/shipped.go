@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -23,10 +24,11 @@ type shipper struct {
 	before map[string]largeFile // the large files of the configuration that is in effect
 	large  map[string]largeFile // by absolute path
 
-	read  memo[shippedName, *jobfiles.File]
-	items memo[shippedItem, []*jobfiles.File]
-	bytes int64 // the total size of the host's files that have been read
-	total int   // the number of those files
+	read    memo[shippedName, *jobfiles.File]
+	items   memo[shippedItem, []*jobfiles.File]
+	matches memo[shippedItem, []string]
+	secrets memo[*jobfiles.File, bool]
+	refused map[shippedItem]error // see enforceLimits
 }
 
 // largeFile is a file of the host that a reload reads again only if its version has changed.
@@ -41,17 +43,23 @@ type shippedName struct {
 	root, name string
 }
 
-// shippedItem identifies a path or pattern in the key files, which many jobs can have.
+// shippedItem identifies a path or pattern in the key script or files, which many jobs can have.
 type shippedItem struct {
 	in         *source
 	root, text string
 }
+
+// itemOf identifies a path or pattern. job is the file that defines the job.
+func itemOf(job *source, n *node) shippedItem { return shippedItem{n.src, job.root, n.text} }
 
 // Error makes a fileProblem an error, so that the functions that read files can return it.
 func (p *fileProblem) Error() string { return p.message }
 
 // named returns the file that a value refers to. job is the file that defines the job. The error is a *fileProblem.
 func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error) {
+	if err := s.refused[itemOf(job, n)]; err != nil {
+		return nil, problemWith(n, key, err)
+	}
 	f, err := s.file(job, n)
 	if err != nil {
 		return nil, problemWith(n, key, err)
@@ -62,13 +70,8 @@ func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error
 // listed returns the files that a list of paths and patterns refers to. The error is a *fileProblem.
 func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
 	var all []*jobfiles.File
-	for _, item := range list.elements() {
-		if item.bad || item.kind != scalar {
-			continue
-		}
-		files, err := s.items.get(shippedItem{item.src, job.root, item.text}, func(shippedItem) ([]*jobfiles.File, error) {
-			return s.matching(job, item)
-		})
+	for _, item := range pathsIn(list) {
+		files, err := s.ofItem(job, item)
 		if first, failed := errors.AsType[*fileProblem](err); failed {
 			problem := *first // It may have the position of a different job's item.
 			problem.at = item.pos
@@ -79,13 +82,35 @@ func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
 	return all, nil
 }
 
+// pathsIn returns the well-formed items of the key files. list may be nil.
+func pathsIn(list *node) []*node {
+	return slices.DeleteFunc(slices.Clone(list.elements()), func(item *node) bool { return item.bad || item.kind != scalar })
+}
+
+// ofItem is matching, with one result for all jobs that have the same path or pattern.
+func (s *shipper) ofItem(job *source, item *node) ([]*jobfiles.File, error) {
+	return s.items.get(itemOf(job, item), func(shippedItem) ([]*jobfiles.File, error) {
+		return s.matching(job, item)
+	})
+}
+
+// expanded returns the paths that a pattern matches. It lists the directories only once.
+func (s *shipper) expanded(job *source, pattern *node) ([]string, error) {
+	return s.matches.get(itemOf(job, pattern), func(shippedItem) ([]string, error) {
+		return s.expand(pattern, isHidden)
+	})
+}
+
 // matching returns the files of one path or pattern.
 func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err error) {
 	if _, err := job.nameOf(item); err != nil || !isPattern(item.text) {
 		f, err := s.named(job, item, "files")
 		return []*jobfiles.File{f}, err
 	}
-	matches, err := s.expand(item, isHidden)
+	if err := s.refused[itemOf(job, item)]; err != nil {
+		return nil, problemWith(item, "files", err)
+	}
+	matches, err := s.expanded(job, item)
 	if err != nil {
 		problem := &fileProblem{at: item.pos, key: "files", message: quote(item.text) + ": " + err.Error()}
 		if strings.Contains(item.text, "**") {
@@ -122,7 +147,7 @@ func problemWith(n *node, key string, err error) *fileProblem {
 	case errors.Is(err, errOutside), errors.Is(err, errLinkLeaves):
 		p.hint = "move the file there, and write its relative path with /"
 	case errors.Is(err, ErrBundleSize):
-		p.hint = "install large files on the nodes in some other way"
+		p.hint = "the limit is for the files of all jobs together: install large or numerous files on the nodes in some other way"
 	case errors.Is(err, errIsDirectory) && key == "files":
 		p.hint = "name the files in it with a pattern, such as " + strings.TrimSuffix(n.text, "/") + "/*"
 	case errors.Is(err, fs.ErrNotExist) && key == "script" && strings.ContainsAny(n.text, " \n"):
@@ -181,7 +206,7 @@ func (s *shipper) hostFile(root, name string) (*jobfiles.File, error) {
 	return known.file, nil
 }
 
-// admit checks a file of the host before it is read, and counts it towards the limits.
+// admit checks a file of the host before it is read.
 func (s *shipper) admit(root, path string, info fs.FileInfo) error {
 	if info.IsDir() {
 		return errIsDirectory
@@ -193,11 +218,6 @@ func (s *shipper) admit(root, path string, info fs.FileInfo) error {
 		return err
 	}
 	s.disk.warnIfWritable(path)
-	s.bytes += info.Size()
-	s.total++
-	if s.bytes > MaxBundleSize || s.total > MaxBundleFiles {
-		return ErrBundleSize
-	}
 	return nil
 }
 
