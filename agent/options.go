@@ -27,6 +27,8 @@ type Options struct {
 	ConfigFiles []string
 	// Staged adds or replaces one file, for Validate.
 	Staged config.Staged
+	// AsBundle reads ConfigDirs as apply would, for commands that work without an agent. See config.Sources.AsBundle.
+	AsBundle bool
 	// Dev runs a built-in single-node configuration instead of files.
 	Dev bool
 
@@ -161,6 +163,7 @@ func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
 	s.Staged = opts.Staged
+	s.AsBundle = opts.AsBundle
 	s.DefaultDataDir, s.DefaultSocket = opts.DefaultDataDir(), opts.Account.Socket
 	s.Host = opts.host()
 	if opts.Dev {

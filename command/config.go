@@ -16,6 +16,7 @@ that set it. Possible secrets appear as ***. PATH is a file or a directory.
 
 Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`)
 	source := c.sourceFlags()
+	source.bundleFlag(c, bundleUsage)
 	name := c.flags.String("job", "", "Show only this `JOB`.")
 	c.formatFlag()
 	return func(context.Context) error {
@@ -30,7 +31,9 @@ Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`
 		}
 		all.Settings, all.Jobs = append([]config.Value{}, all.Settings...), append([]config.JobValues{}, all.Jobs...)
 		return c.show(all, nil, func() {
-			printValues(c.Env, all.Settings)
+			if len(all.Settings) > 0 { // The directories of -bundle may contain only jobs.
+				printValues(c.Env, all.Settings)
+			}
 			for _, job := range all.Jobs {
 				c.printf("\nJob %s\n\n", plain(job.Name))
 				printValues(c.Env, job.Values)

@@ -56,6 +56,7 @@ enabled, nodes, after, uses and concurrencyPolicy.
 Exit codes: 0 the job succeeded, 2 invalid usage, 130 interrupted. If the job
 fails, its own exit code is returned, or 1 if that is 0 or missing.`)
 	t := &jobTry{command: c, source: c.sourceFlags()}
+	t.source.bundleFlag(c, "Read the directories as yacron2 apply would: as if they were copied into one.")
 	t.at = c.flags.bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
 	t.set = c.flags.parameters("Set a parameter, or a value that an earlier job would supply, as `NAME=VALUE`. Can be repeated.")
 	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")

@@ -145,3 +145,32 @@ func TestJobTryStartsWhereTheAgentWould(t *testing.T) {
 		assert.Equal(t, "/\n", out.String(), "directory of the service's job with %s", args)
 	}
 }
+
+func TestBundleOptionReadsDirectoriesAsOne(t *testing.T) {
+	t.Chdir(t.TempDir())
+	envFile, err := filepath.Abs("app.env")
+	testutil.Must(t, err)
+	for name, text := range map[string]string{
+		"shared/orders.yaml": `include: [_site.yaml]
+jobs:
+  - {name: export, schedule: "0 2 * * *", script: export.sh, files: [site.txt], env_file: ` + envFile + `}
+  - {name: other, schedule: "0 3 * * *", command: x, user: no-such-account, env_file: /does/not/exist}`,
+		"shared/export.sh":   `echo "$DB_HOST $MODE $(cat "$YACRON2_FILES/site.txt")"`,
+		"staging/_site.yaml": "project: shop\ndefaults: {environment: {DB_HOST: staging-db}}",
+		"staging/site.txt":   "one",
+		"app.env":            "MODE=test",
+	} {
+		testutil.Must(t, os.MkdirAll(filepath.Dir(name), 0o700))
+		testutil.Must(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+	run(t, nil, "job", "try", "-bundle", "export", "shared", "staging").expect(t, exitOK, []string{"staging-db test one\n"}, []string{"success"})
+	run(t, nil, "job", "try", "-bundle", "other", "shared", "staging").expect(t, exitFailed, nil, []string{"env_file /does/not/exist"})
+	run(t, nil, "next", "-bundle", "shared", "staging").expect(t, exitOK, []string{"export", "other"}, nil)
+
+	shown := run(t, nil, "config", "show", "-bundle", "shared", "staging")
+	shown.expect(t, exitOK, []string{"staging/_site.yaml:2", "shared/orders.yaml:3"}, nil)
+	assert.NotContains(t, shown.out, "history.", "the settings of a host should not be shown")
+
+	run(t, nil, "next", "-bundle").expect(t, exitMisuse, nil, []string{"-bundle requires one or more directories"})
+	run(t, nil, "next", "-bundle", "shared", "absent").expect(t, exitFailed, nil, []string{"cannot read this directory"})
+}

@@ -32,6 +32,7 @@ To try a schedule without a configuration:
 
 Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
+	source.bundleFlag(c, bundleUsage)
 	n := c.flags.Int("n", 10, "List at most `COUNT` firings. The default is 10, unless -to is given.")
 	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the job name used to compute hashed (H) fields.")
 	from := c.flags.bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")

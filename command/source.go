@@ -20,11 +20,26 @@ func (c *command) sourceFlags() *source {
 	return s
 }
 
+// bundleFlag adds the option -bundle.
+func (s *source) bundleFlag(c *command, usage string) {
+	c.flags.BoolVar(&s.AsBundle, "bundle", false, usage)
+}
+
+// bundleUsage describes -bundle for the commands that only read the jobs.
+const bundleUsage = "Read the directories as yacron2 apply would: as if they were copied into one, and without the accounts and files of a node."
+
 // given reports whether a file or directory is named.
 func (s *source) given() bool { return len(s.ConfigDirs)+len(s.ConfigFiles) > 0 }
 
 // resolve adds the command's arguments, which are files and directories, or else uses the default.
 func (s *source) resolve(c *command) error {
+	if s.AsBundle {
+		s.ConfigDirs = append(s.ConfigDirs, c.args...)
+		if len(s.ConfigDirs) == 0 || len(s.ConfigFiles) > 0 {
+			return usagef("-bundle requires one or more directories")
+		}
+		return nil
+	}
 	for _, path := range c.args {
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
 			s.ConfigDirs = append(s.ConfigDirs, path)

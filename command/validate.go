@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
@@ -36,7 +35,7 @@ warning. Peers are not contacted.
 
 Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 	source := c.sourceFlags()
-	bundle := c.flags.Bool("bundle", false, "Check directories as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
+	source.bundleFlag(c, "Check directories as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
 	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
 	strict := c.flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
 	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
@@ -46,13 +45,13 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 		var result validation
 		var err error
 		switch {
-		case *bundle && (*idOnly || *listen):
+		case source.AsBundle && (*idOnly || *listen):
 			err = usagef("-bundle cannot be combined with -job-set-id or -check-listen, which depend on the node")
-		case *bundle && c.flags.given("as"):
+		case source.AsBundle && c.flags.given("as"):
 			err = usagef("-bundle cannot be combined with -as")
 		case c.flags.given("as"):
 			result, err = c.validateAs(source, *as, *listen)
-		case *bundle:
+		case source.AsBundle:
 			result, err = c.validateBundle(source)
 		default:
 			result, err = c.validateHost(source, *listen)
@@ -75,7 +74,7 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 		}
 		jobs := count(result.Jobs, "job") + prefixed(", job set ", string(result.JobSetID))
 		c.printf("Valid%s: %s\n", textIf(result.Warnings > 0, ", with "+warnings), jobs)
-		if result.Jobs == 0 && len(source.ConfigDirs) > 0 && !*bundle {
+		if result.Jobs == 0 && len(source.ConfigDirs) > 0 && !source.AsBundle {
 			c.hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
 		}
 		return nil
@@ -119,11 +118,10 @@ func (c *command) validateAs(s *source, destination string, listen bool) (valida
 
 // validateBundle checks directories for apply.
 func (c *command) validateBundle(s *source) (validation, error) {
-	dirs := slices.Concat(s.ConfigDirs, c.args)
-	if len(dirs) == 0 || len(s.ConfigFiles) > 0 {
-		return validation{}, usagef("-bundle requires one or more directories")
+	if err := s.resolve(c); err != nil {
+		return validation{}, err
 	}
-	_, jobs, diags := config.Pack(dirs, sourcesFor(&api.Definitions{}))
+	_, jobs, diags := config.Pack(s.ConfigDirs, sourcesFor(&api.Definitions{}))
 	result := newValidation(diags)
 	result.Jobs = len(jobs)
 	return result, nil

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -44,20 +43,11 @@ type Bundle struct {
 func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	sources.RefuseAmbiguous = true
 	l := newPortableLoader(sources)
-	b := &Bundle{Name: dirs[0], Files: map[string][]byte{}}
-	var names []string
-	for _, dir := range dirs {
-		root, err := os.OpenRoot(dir)
-		if err != nil {
-			l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
-			return nil, nil, l.result(pos{})
-		}
-		defer root.Close()
-		b.dirs = append(b.dirs, root)
-		names = append(names, l.files.configNames(dir)...)
+	b, files := l.openDirs(dirs)
+	defer b.close()
+	if files == nil {
+		return nil, nil, l.result(pos{})
 	}
-	slices.Sort(names)
-	files := lists.Map(names, func(name string) *file { return l.files.openBundled(b, name, nil) })
 	l.files.warnOfSkippedFiles()
 	if l.errors == 0 { // a broken file includes nothing
 		b.noteLeftOut(l.collector)
@@ -71,11 +61,32 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		l.fail(inFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
 	}
 	definitions, diags := l.define(files)
-	b.dirs = nil
 	if diags.HasErrors() {
 		return nil, nil, diags
 	}
 	return b, definitions, diags
+}
+
+// loadDirs implements Sources.AsBundle.
+func loadDirs(sources Sources) (*Config, Diagnostics) {
+	l := newLoader(sources)
+	l.disk.portable = sources.OnlyJob == ""
+	b, files := l.openDirs(sources.Dirs)
+	defer b.close()
+	if files == nil || l.full {
+		return nil, l.result(pos{})
+	}
+	cfg := l.assemble(files)
+	if cfg != nil && cfg.Explanation != nil {
+		cfg.Explanation.Settings = slices.DeleteFunc(cfg.Explanation.Settings, isHostSetting)
+	}
+	return cfg, l.result(pos{})
+}
+
+// isHostSetting reports whether a value belongs to a section that a Bundle cannot have.
+func isHostSetting(v Value) bool {
+	section, _, _ := strings.Cut(v.Key, ".")
+	return !slices.Contains(bundleKeys, section)
 }
 
 // Define returns the jobs of the Bundle, as Pack does, but accepts ambiguous settings.

@@ -22,6 +22,32 @@ func (e duplicateError) Error() string {
 	return string(e) + " has the same path: remove or rename one of the two"
 }
 
+// openDirs begins a Bundle with the configuration files at the top of some directories. The files are nil only if a
+// directory cannot be opened. The caller must close the Bundle.
+func (l *loader) openDirs(dirs []string) (*Bundle, []*file) {
+	b := &Bundle{Name: dirs[0], Files: map[string][]byte{}}
+	var names []string
+	for _, dir := range dirs {
+		root, err := os.OpenRoot(dir)
+		if err != nil {
+			l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+			return b, nil
+		}
+		b.dirs = append(b.dirs, root)
+		names = append(names, l.files.configNames(dir)...)
+	}
+	slices.Sort(names)
+	return b, lists.Map(names, func(name string) *file { return l.files.openBundled(b, name, nil) })
+}
+
+// close ends the packing, so that the Bundle has only the files that were read.
+func (b *Bundle) close() {
+	for _, dir := range b.dirs {
+		_ = dir.Close() // Nothing was written.
+	}
+	b.dirs = nil
+}
+
 // dirsWith returns the directories that contain a path.
 func (b *Bundle) dirsWith(name string) []*os.Root {
 	return slices.DeleteFunc(slices.Clone(b.dirs), func(dir *os.Root) bool {

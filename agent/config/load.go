@@ -17,6 +17,9 @@ type Sources struct {
 	// extension are loaded, except those that begin with _ or a dot.
 	Files []string
 	Dirs  []string
+	// AsBundle reads only Dirs, which must not be empty, and reads them as Pack does. Accounts and files are then
+	// looked up on this machine only for OnlyJob.
+	AsBundle bool
 	// Inline configurations are read before all files.
 	Inline []Inline
 	// Staged adds or replaces one file.
@@ -96,6 +99,9 @@ type Inline struct{ Name, Text string }
 // Load reads, merges and validates a whole configuration. Config is nil if and only
 // if the diagnostics have errors.
 func Load(sources Sources) (*Config, Diagnostics) {
+	if sources.AsBundle {
+		return loadDirs(sources)
+	}
 	l := newLoader(sources)
 	files := l.roots()
 	if l.full {
