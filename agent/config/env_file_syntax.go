@@ -40,7 +40,7 @@ var (
 	// text in single quotes and the text in double quotes. A \' at the end of the value closes it, as in 'C:\'.
 	quotedValue = lazyregexp.New(`(?m)\A[ \t]*(?:'((?:[^']|\\')*?)'|"((?:[^"\\]|\\(?s:.))*)")[ \t]*(?:#.*)?$`)
 	// inlineComment matches the comment after a value without quotes.
-	inlineComment = lazyregexp.New(`[ \t]#.*`)
+	inlineComment = lazyregexp.New(`[\t\p{Z}]+#.*`)
 	// foreignEscape matches the escapes that either Compose or systemd replaces, but not both.
 	foreignEscape = lazyregexp.New(`\\[nrt\x60]`)
 	// literalExport matches a shell's "export NAME=value" if the value is literal. Other values, as in

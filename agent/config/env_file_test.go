@@ -35,6 +35,7 @@ func TestEnvFileSyntax(t *testing.T) {
 		diagnostic string
 	}{
 		"comment":                 {"A=6432  # the pooler\nB=1\t#x\n", variables{"A": "6432", "B": "1"}, ""},
+		"no-break spaces":         {"A=1\u00a0\u00a0# copied from a page\n", variables{"A": "1"}, ""},
 		"only a comment":          {"A= # fill this in\n", variables{"A": ""}, ""},
 		"# within a value":        {"A=#fff\nB=a#b\nC=\"a # b\" # \"c\"\n", variables{"A": "#fff", "B": "a#b", "C": "a # b"}, ""},
 		"comment after a quote":   {"A=\"x\"#c\n", variables{"A": "x"}, ""},
