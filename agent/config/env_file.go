@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,14 +59,26 @@ func (b *jobBuilder) unusableEnvFile(n *node, path string, err error) envFile {
 	case !b.inAgent:
 		b.fail(problem.at, problem.key, problem.message, "")
 	case wasRead:
-		b.add(n.pos, Diagnostic{Severity: Warning, Key: problem.key, Ignored: needed && b.job.Enabled,
-			Message: problem.message + ": the job keeps the values that were last read",
-			Hint:    "correct the file before the agent restarts, which would disable the job"})
 		b.cfg.envFiles.values[path] = earlier
+		if needed && b.job.Enabled {
+			b.outdatedEnvFiles[path] = problem
+		}
 	default:
 		b.continueWithout(problem, needed)
 	}
 	return earlier
+}
+
+// reportOutdatedEnvFiles adds one problem for each file whose earlier values are in use, however many jobs have it.
+func (jr *jobReader) reportOutdatedEnvFiles() {
+	for _, path := range slices.Sorted(maps.Keys(jr.outdatedEnvFiles)) {
+		problem := jr.outdatedEnvFiles[path]
+		jr.add(problem.at, Diagnostic{
+			Severity: Warning, Key: problem.key, Ignored: true,
+			Message: problem.message + ", so its jobs keep the values that were last read",
+			Hint:    "correct the file before the agent restarts, which would disable these jobs",
+		})
+	}
 }
 
 // EnvFileRecovered reports whether an env_file that could not be used can be read now. The cause may have been outside

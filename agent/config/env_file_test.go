@@ -125,7 +125,8 @@ func TestEnvFileKeepsTheJobSetID(t *testing.T) {
 
 func TestReloadKeepsTheValuesOfAnInvalidEnvFile(t *testing.T) {
 	t.Parallel()
-	const jobs = "jobs:\n- {name: app, schedule: manual, command: x, env_file: app.env}\n"
+	const jobs = "jobs:\n- {name: app, schedule: manual, command: x, env_file: app.env}\n" +
+		"- {name: same-file, schedule: manual, command: x, env_file: app.env}\n"
 	dir := directoryWith(t, map[string]string{"a.yaml": jobs, "app.env": "A=1\n"})
 	write := func(name, text string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
@@ -141,7 +142,7 @@ func TestReloadKeepsTheValuesOfAnInvalidEnvFile(t *testing.T) {
 	write("app.env", "A=2\noops\n")
 	diags := reload()
 	require.Len(t, diags, 1, "diagnostics")
-	assert.Equal(t, "env_file app.env: line 2 has no =: the job keeps the values that were last read", diags[0].Message)
+	assert.Equal(t, "env_file app.env: line 2 has no =, so its jobs keep the values that were last read", diags[0].Message)
 	assert.True(t, diags[0].Ignored, "status should report the file")
 	assert.Equal(t, id, cfg.JobSetID, "job-set ID")
 	assert.False(t, cfg.EnvFileRecovered(), "the file should still be invalid")

@@ -32,8 +32,9 @@ type jobReader struct {
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs
 
-	inAgent         bool               // an agent is starting or reloading, as opposed to a command that checks the files
-	earlierEnvFiles map[string]envFile // of Sources.Previous, by path
+	inAgent          bool                   // an agent is starting or reloading, as opposed to a command that checks the files
+	earlierEnvFiles  map[string]envFile     // of Sources.Previous, by path
+	outdatedEnvFiles map[string]fileProblem // see reportOutdatedEnvFiles
 
 	mailedEntries map[pos]crontabEntry // see mailCopiedEntry
 
@@ -75,6 +76,7 @@ func (jr *jobReader) read(raw []rawJob) {
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
 	}
+	jr.reportOutdatedEnvFiles()
 	jr.checkRenames(raw, byName)
 	c := chains{jobReader: jr, byName: byName, done: map[*rawJob]bool{}, detached: map[*rawJob]string{}}
 	for i := range raw {

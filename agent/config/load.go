@@ -153,7 +153,7 @@ func newLoader(sources Sources) *loader {
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
 		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, checkedLimits: map[string]bool{},
-		mailedEntries: map[pos]crontabEntry{},
+		mailedEntries: map[pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
