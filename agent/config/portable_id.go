@@ -32,6 +32,7 @@ func withoutEnvFile(j *jobspec.Job) *jobspec.Job {
 	out := *j
 	out.Environment = j.Implied.WithoutEnvFile
 	out.Implied.WrittenNames = nil
+	out.Implied.LineNames = nil
 	for _, p := range j.Parameters {
 		out.Environment = append(slices.Clip(out.Environment), jobspec.EnvVar{Key: p.Name})
 	}
