@@ -72,6 +72,18 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 	return f, nil
 }
 
+// IsLocked reports whether a process has a file open. It does not change the file.
+func IsLocked(path string) bool {
+	err := Guard(func() error {
+		db, err := bolt.Open(path, 0, &bolt.Options{ReadOnly: true, Timeout: time.Millisecond})
+		if err != nil {
+			return err
+		}
+		return db.Close()
+	})
+	return errors.Is(err, bolterrors.ErrTimeout)
+}
+
 // OpenOrCreate is Open for a file that may not exist yet. One that is no database is ErrDamaged.
 func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -85,6 +87,23 @@ func OpenFile(cfg FileConfig) (*DB, error) {
 	return f, nil
 }
 
+// IsLocked reports whether an agent has a file open.
+func IsLocked(path string) bool { return boltfile.IsLocked(path) }
+
+// CheckPath returns an error if the path of the file no longer leads to the open file. Writes still succeed then, but the
+// next agent does not find them.
+func (h *DB) CheckPath() error {
+	w := h.writer
+	if w == nil {
+		return nil
+	}
+	current, err := os.Stat(w.cfg.Path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(current, w.opened) {
+		return fmt.Errorf("%s was deleted or replaced while the agent was using it, so a restart loses the history and the pauses", w.cfg.Path)
+	}
+	return nil
+}
+
 // withHint adds a hint for the operator to an error.
 func withHint(err error) error {
 	switch {
@@ -107,10 +126,14 @@ func openFile(cfg FileConfig) (*DB, error) {
 			return nil, err
 		}
 	}
+	opened, err := os.Stat(cfg.Path)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
 	h := NewMemoryWith(cfg.Limits, cfg.Now)
 	h.self = cfg.Node
 	h.writer = &writer{
-		cfg: cfg, db: file.DB, memory: h, wal: newWAL(), uncommitted: newBatch(), pending: new(request),
+		cfg: cfg, db: file.DB, opened: opened, memory: h, wal: newWAL(), uncommitted: newBatch(), pending: new(request),
 		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := h.writer.open(); err != nil {

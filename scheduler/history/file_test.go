@@ -258,6 +258,27 @@ func TestLockedFile(t *testing.T) {
 	}
 }
 
+func TestIsLocked(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.db")
+	assert.False(t, IsLocked(path), "a missing file")
+	assert.NoFileExists(t, path)
+	f := openPath(t, path)
+	assert.True(t, IsLocked(path), "an open file")
+	require.NoError(t, f.Close())
+	assert.False(t, IsLocked(path), "a closed file")
+}
+
+func TestCheckPath(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.db")
+	f := openPath(t, path)
+	defer f.Close()
+	require.NoError(t, f.CheckPath())
+	require.NoError(t, os.Remove(path))
+	require.ErrorContains(t, f.CheckPath(), "deleted or replaced")
+	require.NoError(t, os.WriteFile(path, nil, 0o600))
+	require.ErrorContains(t, f.CheckPath(), "deleted or replaced")
+}
+
 func TestMissingFolder(t *testing.T) {
 	if _, err := OpenFile(DefaultFileConfig(filepath.Join(t.TempDir(), "no", "history.db"))); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error %v", err)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"io/fs"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,7 @@ const (
 type writer struct {
 	cfg    FileConfig
 	db     *bolt.DB
+	opened fs.FileInfo // of db
 	memory *DB
 	wal    *wal
 

@@ -361,6 +361,6 @@ func (a *Archive) Usage() (u Usage) {
 	if last := a.pruner.usage.Load(); last != nil {
 		u = *last
 	}
-	u.Err = cmp.Or(a.writeError(), a.cfg.Recent.WriteError())
+	u.Err = cmp.Or(u.Err, a.writeError(), a.cfg.Recent.WriteError())
 	return u
 }

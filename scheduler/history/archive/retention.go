@@ -118,7 +118,11 @@ func (k *pruner) check() error {
 	if k.outputs != nil {
 		output = k.outputs.Size()
 	}
-	k.usage.Store(&Usage{Used: recent + size + output, Limit: limit, Free: d.free, DiskFull: k.diskFull.Load()})
+	usage := &Usage{Used: recent + size + output, Limit: limit, Free: d.free, DiskFull: k.diskFull.Load(), Err: k.cfg.Recent.CheckPath()}
+	if usage.Err != nil { // The free space of that path is of no use to the history.
+		usage.Free = 0
+	}
+	k.usage.Store(usage)
 	room := roomWithin(limit, recent)
 	// Output is removed first, which also makes room for the copy that shrinks the file.
 	err := k.limitOutput(output, max(room-size, room*(100-shrinkAbove)/100), expire)
