@@ -6,13 +6,18 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
+
+	"github.com/yacron2/yacron2/agent/registry"
 )
 
-// AccountPaths are the default paths of an agent, for a configuration that does not set them. They depend only on the account,
-// so that neither a new release directory nor a new option changes them. The zero value means that there are no default paths.
+// AccountPaths are the default paths of an agent, for a configuration that does not set them. They depend only on the account
+// and its environment, so that neither a new release directory nor a new option changes them. The zero value means that there
+// are no default paths.
 type AccountPaths struct {
 	DataDir string // see Options.DefaultDataDir
-	Socket  string // of the API, if web.listen is not set
+	Socket  string // of the API, for the first agent without web.listen
+	// Registry lists the account's agents. Unlike the other paths, it is the same whatever HOME and XDG_STATE_HOME say.
+	Registry registry.Dir
 }
 
 // OwnPaths returns the paths for the account of this process.
@@ -28,18 +33,19 @@ func OwnPaths() AccountPaths {
 		return AccountPaths{DataDir: dir}
 	case state != systemState:
 	case os.Geteuid() == 0: // The state directory may belong to a different account, which could replace a socket in it.
-		return AccountPaths{DataDir: dir, Socket: filepath.Join(systemRun, "yacron2-root.sock")}
+		return AccountPaths{DataDir: dir, Socket: filepath.Join(systemRun, "yacron2-root.sock"), Registry: registry.Own()}
 	default: // Root uses the same state directory.
 		dir += "-" + strconv.Itoa(os.Geteuid())
 	}
 	// XDG_RUNTIME_DIR is not used, because it differs between the sessions of an account, and is removed at logout.
-	return AccountPaths{DataDir: dir, Socket: dir + ".sock"}
+	return AccountPaths{DataDir: dir, Socket: dir + ".sock", Registry: registry.Own()}
 }
 
 // stateDir returns the directory for the state of this account. system is the machine's directory for that purpose.
+// It ignores a variable that leads into the home of a different account, as variables do after su -m or sudo -E.
 func stateDir(system string) string {
 	const name = "yacron2"
-	if dir := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) {
+	if dir := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) && !isInForeignHome(filepath.Join(dir, name, "default")) {
 		return filepath.Join(dir, name)
 	}
 	if dir := os.Getenv("LocalAppData"); runtime.GOOS == "windows" && dir != "" {
@@ -48,19 +54,21 @@ func stateDir(system string) string {
 	if os.Geteuid() == 0 || isGivenToAccount(system) {
 		return system
 	}
-	if home := homeDir(); filepath.IsAbs(home) {
-		return filepath.Join(home, ".local", "state", name)
+	for _, homeDir := range []func() (string, error){os.UserHomeDir, accountHomeDir} {
+		home, err := homeDir()
+		dir := filepath.Join(home, ".local", "state", name)
+		if err == nil && filepath.IsAbs(dir) && !isInForeignHome(filepath.Join(dir, "default")) {
+			return dir
+		}
 	}
 	return system
 }
 
-// homeDir returns the home directory of this account, or "".
-func homeDir() string {
-	if home, err := os.UserHomeDir(); err == nil {
-		return home
+// accountHomeDir returns the home directory that the user database has for this account.
+func accountHomeDir() (string, error) {
+	account, err := user.Current()
+	if err != nil {
+		return "", err
 	}
-	if account, err := user.Current(); err == nil {
-		return account.HomeDir
-	}
-	return ""
+	return account.HomeDir, nil
 }

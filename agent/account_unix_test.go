@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,13 +12,45 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/registry"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestOwnPathsFollowXDG(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", "/state")
-	assert.Equal(t, AccountPaths{DataDir: "/state/yacron2/default", Socket: "/state/yacron2/default.sock"}, OwnPaths())
+	assert.Equal(t, AccountPaths{DataDir: "/state/yacron2/default", Socket: "/state/yacron2/default.sock", Registry: registry.Own()}, OwnPaths())
+}
+
+func TestDirectoryOfADifferentAccountIsNotTaken(t *testing.T) {
+	t.Parallel()
+	testutil.Root(t)
+	for name, occupy := range map[string]func(o Options, target string) error{
+		"a directory": func(o Options, target string) error {
+			return errors.Join(os.Chown(target, 1, 1), os.Rename(target, o.Account.DataDir))
+		},
+		"a link": func(o Options, target string) error {
+			return errors.Join(os.Symlink(filepath.Base(target), o.Account.DataDir), os.Lchown(o.Account.DataDir, 1, 1))
+		},
+		"a directory of version 0.11 and its link": func(o Options, target string) error {
+			return errors.Join(os.Chown(target, 1, 1), os.Rename(target, o.hashedDataDir()), os.Symlink(o.hashedDataDir(), o.Account.DataDir))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := withDefaultDir(t, "")
+			target := filepath.Join(filepath.Dir(o.Account.DataDir), "target")
+			require.NoError(t, os.Mkdir(target, 0o777))
+			require.NoError(t, occupy(o, target))
+
+			assert.Empty(t, o.DefaultDataDir(), "directory for cluster init")
+			a := launch(t, o)
+			assert.Empty(t, a.DataDir(), "directory of the agent")
+			assert.Contains(t, notInEffect(a), o.Account.DataDir+" belongs to a different account", "problems")
+			files, err := os.ReadDir(o.Account.DataDir)
+			require.NoError(t, err)
+			assert.Empty(t, files, "files in the directory")
+		})
+	}
 }
 
 // withSocket is withDefaultDir for an account that has a socket, whose directory does not exist yet.

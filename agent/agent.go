@@ -64,6 +64,8 @@ type Agent struct {
 	leftover leftover      // for the configuration in effect
 	unpaused removedPauses
 
+	registration registration
+
 	formerPeers formerPeers   // for the configuration in effect
 	peerCheck   chan struct{} // schedules a check of formerPeers
 
@@ -151,6 +153,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	a.unpaused = findRemovedPauses(a.history, cfg.Jobs, cfg.Jobs, a.clock.Now())
 	logWarnings(a.log, a.unpaused.warnings(a.clock.Now()))
 	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
+	diags = append(diags, a.registryDiagnostics()...)
 	logWarnings(a.log, crontabWarnings(a.history.LastEdit(), a.clock.Now()))
 
 	now := a.clock.Now()

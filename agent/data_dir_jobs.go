@@ -24,10 +24,48 @@ const dirJobsFile = "jobs.json"
 type dirJob struct {
 	Name    string `json:"name"`
 	EntryID string `json:"entry,omitempty"` // see jobspec.Job.EntryID
+	// CatchesUp is set if the firings that are due while no agent runs the job are pending work.
+	CatchesUp bool `json:"catches_up,omitempty"`
 }
+
+// key identifies the job across configurations. The name of a crontab entry is only its position.
+func (j dirJob) key() string { return cmp.Or(j.EntryID, j.Name) }
 
 // dirJobs are the jobs for which a directory was last used.
 type dirJobs []dirJob
+
+// dirJobsOf lists the jobs of a configuration. The result is never nil, because an empty list differs from a missing one.
+func dirJobsOf(cfg *config.Config) dirJobs {
+	jobs := dirJobs{}
+	for _, j := range cfg.Jobs {
+		hasFirings := j.Schedule.Timed() && !j.SwitchedOff()
+		jobs = append(jobs, dirJob{j.Name, j.EntryID, j.CatchesUp() && hasFirings})
+	}
+	return jobs
+}
+
+func (jobs dirJobs) keys() (keys []string) {
+	for _, j := range jobs {
+		keys = append(keys, j.key())
+	}
+	return keys
+}
+
+// split separates the jobs that have one of the keys from the other jobs.
+func (jobs dirJobs) split(keys []string) (with, without dirJobs) {
+	isListed := make(map[string]bool, len(keys))
+	for _, key := range keys {
+		isListed[key] = true
+	}
+	for _, j := range jobs {
+		if isListed[j.key()] {
+			with = append(with, j)
+		} else {
+			without = append(without, j)
+		}
+	}
+	return with, without
+}
 
 // readDirJobs returns nil if the directory has no readable list.
 func readDirJobs(dir string) (jobs dirJobs) {
@@ -43,10 +81,7 @@ func (b *base) storeDirJobs(cfg *config.Config) {
 	if !b.isInDefaultDir || cfg.Incomplete {
 		return
 	}
-	jobs := dirJobs{} // An empty list differs from a missing one.
-	for _, j := range cfg.Jobs {
-		jobs = append(jobs, dirJob{j.Name, j.EntryID})
-	}
+	jobs := dirJobsOf(cfg)
 	if stored := readDirJobs(b.dataInUse); stored != nil && slices.Equal(jobs, stored) {
 		return
 	}
@@ -66,12 +101,12 @@ func (b *base) storeJSON(name string, value any) error {
 
 // overlap reports whether cfg has any of the jobs.
 func (jobs dirJobs) overlap(cfg *config.Config) bool {
-	configured := make(map[string]bool)
+	keys := dirJobsOf(cfg).keys()
 	for _, j := range cfg.Jobs {
-		configured[cmp.Or(j.EntryID, j.Name)] = true // The name of a crontab entry is only its position.
-		configured[j.RenamedFrom] = true
+		keys = append(keys, j.RenamedFrom)
 	}
-	return slices.ContainsFunc(jobs, func(j dirJob) bool { return configured[cmp.Or(j.EntryID, j.Name)] })
+	shared, _ := jobs.split(keys)
+	return len(shared) > 0
 }
 
 // checkDirJobs returns an error if cfg would drop the pauses or the pending work of a different configuration.
@@ -80,12 +115,12 @@ func (b *base) checkDirJobs(cfg *config.Config, db *history.DB) error {
 	if len(jobs) == 0 || cfg.Incomplete || jobs.overlap(cfg) {
 		return nil
 	}
-	isPaused := func(j dirJob) bool {
+	isPausedOrCatchesUp := func(j dirJob) bool {
 		pause, _ := db.Pause(j.Name)
-		return pause.Active(b.clock.Now())
+		return pause.Active(b.clock.Now()) || j.CatchesUp
 	}
 	example := jobWithPendingWork(db)
-	if i := slices.IndexFunc(jobs, isPaused); i >= 0 {
+	if i := slices.IndexFunc(jobs, isPausedOrCatchesUp); i >= 0 {
 		example = jobs[i].Name
 	}
 	if example == "" && len(db.Pauses.InForce()) == 0 && len(db.Planned().Open()) == 0 {

@@ -43,10 +43,32 @@ func (b *base) markUnusedDefaultDataDir(cfg *config.Config) bool {
 	if !exists || isInUse || !mayHaveUsed(cfg, b.opts.DefaultDataDir()) {
 		return false
 	}
-	err := pki.WriteFile(b.outdatedMark(), nil, 0o600)
+	return b.markOutdated(b.opts.DefaultDataDir())
+}
+
+// markOtherDefaultDataDirs marks the default data directories in which the account has run the same jobs with a different
+// environment. If this agent uses its default directory, it lets later agents do the same.
+func (b *base) markOtherDefaultDataDirs(cfg *config.Config) {
+	for _, dir := range b.opts.registry().DataDirs() {
+		if dir != b.opts.DefaultDataDir() && readDirJobs(dir).overlap(cfg) {
+			b.markOutdated(dir)
+		}
+	}
+	if b.isInDefaultDir {
+		_ = b.opts.registry().RememberDataDir(b.opts.DefaultDataDir()) // The agent has logged that it cannot register.
+	}
+}
+
+// markOutdated marks a directory, and reports whether it has done so. It leaves out a directory that an agent has locked,
+// because that agent keeps the states current.
+func (b *base) markOutdated(dir string) bool {
+	if isDataDirLocked(dir) {
+		return false
+	}
+	err := pki.WriteFile(dir+outdatedSuffix, nil, 0o600)
 	if err != nil {
 		b.log.Warn("cannot mark the default data directory as outdated: empty it before you use it again, or firings could repeat",
-			"directory", b.opts.DefaultDataDir(), "error", err)
+			"directory", dir, "error", err)
 	}
 	return err == nil
 }

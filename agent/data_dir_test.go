@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -109,14 +110,19 @@ func TestOtherJobsDoNotDropPausesOrPendingWork(t *testing.T) {
 	t.Parallel()
 	const retries = "jobs: [{name: idle, command: 'true', schedule: manual},\n" +
 		"  {name: boot, command: 'false', schedule: '@reboot', onFailure: {retry: {maximumRetries: 1, initialDelay: 1h}}}]"
+	const catchUp = "jobs: [{name: boot, command: 'true', schedule: '@reboot'}, {name: export, command: 'true', onMissed: run-all, %s}]"
 	for name, test := range map[string]struct {
-		first, second     string
-		paused, isRefused bool
+		first, second string
+		paused        bool
+		refusedFor    string // the job that the error names
 	}{
-		"nothing to lose": {first: bootJob, second: otherJob},
-		"a pause":         {first: bootJob, second: otherJob, paused: true, isRefused: true},
-		"a retry":         {first: retries, second: otherJob, isRefused: true},
-		"a renamed job":   {first: bootJob, second: "jobs: [{name: new, renamedFrom: boot, command: 'true', schedule: manual}]", paused: true},
+		"nothing to lose":               {first: bootJob, second: otherJob},
+		"a pause":                       {first: bootJob, second: otherJob, paused: true, refusedFor: "boot"},
+		"a retry":                       {first: retries, second: otherJob, refusedFor: "boot"},
+		"a catch-up":                    {first: fmt.Sprintf(catchUp, "schedule: '@yearly'"), second: otherJob, refusedFor: "export"},
+		"a catch-up without a schedule": {first: fmt.Sprintf(catchUp, "schedule: manual"), second: otherJob},
+		"a catch-up that is disabled":   {first: fmt.Sprintf(catchUp, "schedule: '@yearly', enabled: false"), second: otherJob},
+		"a renamed job":                 {first: bootJob, second: "jobs: [{name: new, renamedFrom: boot, command: 'true', schedule: manual}]", paused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -128,12 +134,12 @@ func TestOtherJobsDoNotDropPausesOrPendingWork(t *testing.T) {
 			}
 			require.NoError(t, a.Stop(t.Context()))
 
-			if !test.isRefused {
+			if test.refusedFor == "" {
 				launch(t, withFile(t, o, test.second))
 				return
 			}
 			_, err := New(withFile(t, o, test.second))
-			require.ErrorContains(t, err, `pauses or pending work of other jobs, such as "boot"`)
+			require.ErrorContains(t, err, `pauses or pending work of other jobs, such as "`+test.refusedFor)
 			pause, _ := launch(t, o).history.Pause("boot")
 			assert.Equal(t, test.paused, pause.Active(time.Now()), "whether the job is paused after the refusal")
 		})
@@ -156,8 +162,18 @@ func TestGrantedWorkIsPendingUnlessItsRunHasSucceeded(t *testing.T) {
 func TestOtherJobsDoNotMarkTheDefaultDataDir(t *testing.T) {
 	t.Parallel()
 	o := withDefaultDir(t, "")
-	launch(t, o)
+	require.NoError(t, launch(t, o).Stop(t.Context()))
 	launch(t, withFile(t, o, `dataDir: ""`+"\n"+otherJob))
+	assert.NoFileExists(t, o.DefaultDataDir()+outdatedSuffix)
+}
+
+func TestSecondAgentDoesNotMarkALockedDataDir(t *testing.T) {
+	t.Parallel()
+	o := withDefaultDir(t, "")
+	launch(t, o)
+	second := o
+	second.DataDir = t.TempDir()
+	launch(t, second)
 	assert.NoFileExists(t, o.DefaultDataDir()+outdatedSuffix)
 }
 
@@ -291,8 +307,6 @@ func TestUpgradeIgnoresTheMarkOfASecondAgent(t *testing.T) {
 	t.Parallel()
 	o := withDefaultDir(t, "")
 	holder := launch(t, o)
-	second := o
-	second.DataDir = t.TempDir()
-	require.NoError(t, launch(t, second).Stop(t.Context()))
+	require.NoError(t, os.WriteFile(o.DefaultDataDir()+outdatedSuffix, nil, 0o600)) // as a second agent of version 0.12 does
 	assert.Zero(t, upgradeInPlace(t, holder, o).history.LocalKV.Fence(), "fence")
 }

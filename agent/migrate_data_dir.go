@@ -1,14 +1,12 @@
 package agent
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -19,12 +17,7 @@ import (
 
 // hashedDataDir returns the default data directory that version 0.11 has for these options.
 func (o Options) hashedDataDir() string {
-	paths := slices.Concat(o.ConfigDirs, o.ConfigFiles)
-	for i, path := range paths {
-		absolute, _ := filepath.Abs(path) // Without a working directory, the configuration cannot be read either.
-		paths[i] = cmp.Or(absolute, path)
-	}
-	slices.Sort(paths)
+	paths := o.configPaths()
 	sum := sha256.Sum256([]byte(strings.Join(append(paths, o.NodeName), "\x00")))
 	return filepath.Join(filepath.Dir(o.Account.DataDir), fmt.Sprintf("%.40s-%x", filepath.Base(paths[0]), sum[:6]))
 }
@@ -33,10 +26,10 @@ func (o Options) hashedDataDir() string {
 // directory is a link, it returns the link's target, so that each directory has only one name and one mark.
 func (o Options) formerDataDir() string {
 	hashed := o.hashedDataDir()
-	if _, err := readfile.Stat(hashed); err == nil {
+	if _, err := readfile.Stat(hashed); err == nil && checkDirOwner(hashed) == nil {
 		return hashed
 	}
-	if target, err := os.Readlink(o.Account.DataDir); err == nil && filepath.IsLocal(target) {
+	if target, err := os.Readlink(o.Account.DataDir); err == nil && filepath.IsLocal(target) && checkDirOwner(o.Account.DataDir) == nil {
 		return filepath.Join(filepath.Dir(o.Account.DataDir), target)
 	}
 	return ""

@@ -1,14 +1,18 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
 	"net/http"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/registry"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/gossip/states"
@@ -64,6 +68,29 @@ type Options struct {
 	now        func() time.Time                // the wall clock that peers see; nil means the real clock
 	wrapAPI    func(http.Handler) http.Handler // optional
 	maxStreams int                             // the limit on open event streams; 0 means the default
+}
+
+// registry returns the registry of the account. Dev writes no files, so it has none.
+func (o Options) registry() registry.Dir {
+	if o.Dev {
+		return ""
+	}
+	return o.Account.Registry
+}
+
+// configPaths returns the absolute paths of the configuration, sorted.
+func (o Options) configPaths() []string {
+	paths := slices.Concat(o.ConfigDirs, o.ConfigFiles)
+	for i, path := range paths {
+		paths[i] = absolute(path)
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+func absolute(path string) string {
+	full, _ := filepath.Abs(path) // Without a working directory, the path cannot be opened either.
+	return cmp.Or(full, path)
 }
 
 // rosterDialer returns the dialer for reaching other members, or nil to use the real network.

@@ -116,7 +116,8 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
-		due = due || failed || a.surroundingsChanged(ctx, cfg, left)
+		registryChanged := a.renewRegistration()
+		due = due || failed || registryChanged || a.surroundingsChanged(ctx, cfg, left)
 	}
 	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
@@ -161,6 +162,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.leftover = left
 	diags = append(diags, left.diagnostics(cfg)...)
 	diags = append(diags, a.formerPeers.diagnostics(cfg)...)
+	diags = append(diags, a.registryDiagnostics()...)
 	diags = append(diags, lostApplySection(cfg, a.dataInUse, a.seen)...)
 	diags = append(diags, a.unpaused.warnings(a.clock.Now())...)
 	diags = append(diags, crontabWarnings(a.history.LastEdit(), a.clock.Now())...)
@@ -207,6 +209,9 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	}
 	if _, err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
 		return withDeletedFiles(err, old)
+	}
+	if err := a.checkAddedJobs(old, cfg); err != nil {
+		return err
 	}
 	a.rememberLeaseNodes()
 	peers := a.formerPeers.review(ctx, a.opts, cfg)
@@ -273,7 +278,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	notify.Send(a.reloaded)
 	a.applied.Configured()
 	markApplyInUse(cfg, a.dataInUse)
-	_ = a.web.Apply(web) // it logs addresses that cannot be bound
+	a.serveAPI(web)
 	a.storeCrontabAccounts(cfg)
 	a.storeDirJobs(cfg)
 	a.rememberPeers(cfg.Cluster)

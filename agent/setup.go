@@ -28,6 +28,9 @@ func (a *Agent) wire(cfg *config.Config) error {
 	if cfg.Apply != nil && !a.durable() {
 		return errApplyNeedsDataDir
 	}
+	if err := a.register(cfg); err != nil {
+		return err
+	}
 	if err := a.wireNode(cfg); err != nil {
 		return err
 	}
@@ -50,6 +53,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	}
 	_, a.isInDefaultDir = a.defaultDataDirStatus()
 	a.defaultDataDirIsMarked = a.markUnusedDefaultDataDir(cfg)
+	a.markOtherDefaultDataDirs(cfg)
 	if a.isInDefaultDir && a.opts.usesDefaultDataDir(cfg) {
 		a.linkHashedDataDir()
 	}

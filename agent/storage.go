@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -56,6 +57,16 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 		actions:   trail.Actions{Annotator: annotator},
 		schedules: &trail.Schedules{Annotator: annotator},
 	}, nil
+}
+
+// isDataDirLocked reports whether an agent, which may be this one, has opened a data directory. dir may be "".
+func isDataDirLocked(dir string) bool {
+	if dir == "" {
+		return false
+	}
+	path := filepath.Join(dir, historyFile)
+	isLocked, _ := readfile.Within(path, func() (bool, error) { return history.IsLocked(path), nil })
+	return isLocked
 }
 
 // openHistory opens the history in the data directory, or creates an in-memory history if there is no data

@@ -125,6 +125,25 @@ func loadPool(cfg ClientConfig) (*x509.CertPool, error) {
 	return pool, nil
 }
 
+// WithConnectionCheck returns a client that passes each new connection to check before it sends anything. If check
+// returns an error, the request fails with an *UnreachableError that wraps it.
+func (c *Client) WithConnectionCheck(check func(context.Context, net.Conn) error) *Client {
+	return c.withTransport(func(transport *http.Transport) {
+		dial := transport.DialContext
+		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dial(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			if err := check(ctx, conn); err != nil {
+				_ = conn.Close() // nothing was written
+				return nil, err
+			}
+			return conn, nil
+		}
+	})
+}
+
 // Address returns the address as it was configured.
 func (c *Client) Address() string { return c.address }
 
@@ -261,13 +280,18 @@ func (c *Client) scoped(path string) string {
 
 // withoutTimeout returns a client that waits for a response as long as the context allows. The caller must close it.
 func (c *Client) withoutTimeout() *Client {
+	return c.withTransport(func(transport *http.Transport) { transport.ResponseHeaderTimeout = 0 })
+}
+
+// withTransport returns a client with a changed copy of the transport, which has its own connections.
+func (c *Client) withTransport(change func(*http.Transport)) *Client {
 	transport := c.http.Transport.(*http.Transport).Clone()
-	transport.ResponseHeaderTimeout = 0
+	change(transport)
 	httpClient := *c.http
 	httpClient.Transport = transport
-	patient := *c
-	patient.http = &httpClient
-	return &patient
+	changed := *c
+	changed.http = &httpClient
+	return &changed
 }
 
 // whileResponsive returns a context for a request without a timeout. The context ends if the agent stops answering other

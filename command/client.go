@@ -1,19 +1,14 @@
 package command
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"net"
 	"net/url"
-	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -38,6 +33,7 @@ type connection struct {
 	hasToken bool // -token is set, perhaps to ""
 	caFile   string
 	client   *api.Client // nil before connect
+	local    localAgents // empty if the user has named the address
 }
 
 // clientFlags adds the options that say where the agent is.
@@ -52,56 +48,6 @@ func (c *command) clientFlags() {
 		envCAFile+" is used.")
 }
 
-// agentAddress returns the configured address of the agent or, without any, a socket on which an agent answers. "" means
-// the default of package api.
-func (c *command) agentAddress() string {
-	if c.address != "" {
-		return c.address
-	}
-	// Where accounts share a state directory, a different account could have put its socket there.
-	if safefile.IsOwn(c.Account.Socket) && probe("unix", c.Account.Socket) == nil {
-		return "unix://" + c.Account.Socket
-	}
-	if c.Socket == "" {
-		return ""
-	}
-	err := probe("unix", c.Socket)
-	if errors.Is(err, fs.ErrPermission) && probe("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")) != nil {
-		err = nil // nothing else to ask: the error will say who may open the socket
-	}
-	if err != nil {
-		return ""
-	}
-	return "unix://" + c.Socket
-}
-
-// probe returns nil if a process accepts connections at an address.
-func probe(network, address string) error {
-	conn, err := net.DialTimeout(network, address, time.Second)
-	if err != nil {
-		return err
-	}
-	return conn.Close()
-}
-
-// checkOneAgent refuses a change if the command has chosen the account's agent, although the package's agent answers too.
-// A command that only reads says which agent it asks.
-func (c *command) checkOneAgent() error {
-	own, packaged := "unix://"+c.Account.Socket, "unix://"+c.Socket
-	hasChosenOwn := c.address == "" && c.client.Address() == own
-	bothAnswer := hasChosenOwn && c.Socket != "" && probe("unix", c.Socket) == nil
-	if !bothAnswer {
-		return nil
-	}
-	if c.uses == changesAgent {
-		return usagef("two agents are running: choose one with -address or %s", envAddress).
-			withHint("this account's agent: %s", shellJoin("-address", own)).
-			withHint("the service: %s", shellJoin("-address", packaged))
-	}
-	c.warnf("two agents are running, and this is the answer of %s; for the service, add %s", own, shellJoin("-address", packaged))
-	return nil
-}
-
 // connect creates the client for the agent that the options name. The caller closes it.
 func (c *command) connect() (err error) {
 	if !c.hasToken {
@@ -114,7 +60,10 @@ func (c *command) connect() (err error) {
 			c.token = readfile.Value(text)
 		}
 	}
-	address, token := c.agentAddress(), c.token
+	if c.address == "" {
+		c.local = c.findLocalAgent()
+	}
+	address, token := cmp.Or(c.address, c.local.address), c.token
 	if token == "" && !c.hasToken {
 		token = ownerToken(address)
 	}
@@ -130,6 +79,9 @@ func (c *command) connect() (err error) {
 	})
 	if err != nil {
 		return err
+	}
+	if token != "" && c.local.address == c.tcpAddress() {
+		client = client.WithConnectionCheck(checkDefaultListener)
 	}
 	c.client = client.WithVersionCheck(checkAgentVersion)
 	return nil

@@ -33,7 +33,8 @@ type command struct {
 	nodeOnly  bool // -cluster=false
 	connection
 
-	misuseFails bool // invalid usage gives exitFailed, because exitMisuse has another meaning
+	misuseFails      bool // invalid usage gives exitFailed, because exitMisuse has another meaning
+	namesOtherAgents bool // in its result, so that checkOneAgent need not warn
 }
 
 // action runs a command after its options are parsed.

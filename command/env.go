@@ -24,10 +24,12 @@ type Env struct {
 	// ConfigDirs are the default folders: the first with configuration files is used, else
 	// the first that exists. The last is that of the Python daemon.
 	ConfigDirs []string
-	// Account has the default data directory and the private socket of this account's agent.
+	// Account has the default data directory, the socket and the registry of this account.
 	Account agent.AccountPaths
 	// Socket is that of the package's agent; "" for none.
 	Socket string
+	// TCPAddress replaces api.DefaultAddress, unless it is "".
+	TCPAddress string
 	// Terminal reports whether a writer is a terminal, which obeys control sequences.
 	Terminal func(io.Writer) bool
 }

@@ -89,13 +89,10 @@ func (c *command) explain(err error) *failure {
 		return failf("cannot verify the certificate of %s: %v", unreachable.Address, untrusted.Err).
 			withHint("set -ca-file or %s to the CA that issued it", envCAFile)
 	case unreachable != nil && errors.Is(unreachable.Err, fs.ErrPermission):
-		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
+		return failf("%s: permission denied", unreachable.Address).
+			withHint("try sudo: only root and the agent's account may open a private socket, and web.socketMode decides for a socket in web.listen")
 	case unreachable != nil:
-		f := failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
-		if c.address == "" && c.Account.Socket != "" {
-			return f.withHint("no agent of this account answers on %s either; an agent that cannot create that socket says why in its log", c.Account.Socket)
-		}
-		return f
+		return c.explainUnreachable(unreachable)
 	case errors.Is(err, errNotEnded):
 		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shellJoin("yacron2", "why", c.job))
 	case errors.Is(err, api.ErrNotAgent):
@@ -113,6 +110,18 @@ func (c *command) explain(err error) *failure {
 		return c.unknownJob(context.Background())
 	}
 	return failf("request failed: %s", response.Message())
+}
+
+// explainUnreachable says where else the agent may be.
+func (c *command) explainUnreachable(unreachable *api.UnreachableError) *failure {
+	f := failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
+	for _, other := range c.local.others() {
+		f = f.withHint("this agent is running: %s", other)
+	}
+	if c.address == "" && c.Account.Socket != "" && len(c.local.all) == 0 {
+		return f.withHint("no agent of this account answers on %s either; an agent that cannot create a socket says why in its log", c.Account.Socket)
+	}
+	return f
 }
 
 // ifNotFound returns explained in place of a 404, and otherwise err, which may be nil.

@@ -43,7 +43,7 @@ func (c *command) reload(ctx context.Context) (api.ConfigStatus, error) {
 	response, answered := errors.AsType[*api.Error](err)
 	refused := answered && response.StatusCode == http.StatusUnauthorized
 	tokenGiven := c.hasToken || c.token != ""
-	if !refused || tokenGiven || ownerToken(c.agentAddress()) == "" {
+	if !refused || tokenGiven || ownerToken(c.client.Address()) == "" {
 		return status, err
 	}
 	if err := c.connect(); err != nil {

@@ -29,6 +29,7 @@ problems of the cluster and its nodes are always shown.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, or no job matches, 2 invalid usage.`)
+	c.namesOtherAgents = true
 	c.addSelection()
 	c.formatFlag()
 	return func(ctx context.Context) error {

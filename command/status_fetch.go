@@ -43,6 +43,9 @@ func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
 	if s.Node.NoAlerts != "" {
 		s.Notes = slices.Insert(s.Notes, 0, "alerts reach nobody: "+s.Node.NoAlerts)
 	}
+	for _, other := range c.local.others() {
+		s.Notes = append(s.Notes, "another agent is running, which this status does not cover: "+other)
+	}
 	for _, section := range s.Node.Overridden {
 		s.Notes = append(s.Notes, "the applied "+section+" section takes precedence over the section in the files of "+s.Node.Name)
 	}

@@ -125,8 +125,27 @@ func (l *unixListener) Close() error {
 	if err := l.Listener.Close(); err != nil {
 		return err
 	}
-	if now, err := os.Lstat(l.path); err == nil && os.SameFile(now, l.info) {
+	if l.isInPlace() {
 		return os.Remove(l.path)
 	}
 	return nil
+}
+
+// isInPlace reports whether the path still leads to this socket.
+func (l *unixListener) isInPlace() bool {
+	now, err := os.Lstat(l.path)
+	return err == nil && os.SameFile(now, l.info)
+}
+
+// localURL returns the URL at which a client on this machine reaches a listener.
+func localURL(address config.Listener, l net.Listener) string {
+	if address.Scheme == "unix" {
+		path, _ := filepath.Abs(address.Address) // A relative path could not have been bound without a working directory.
+		return "unix://" + path
+	}
+	host, port, _ := net.SplitHostPort(l.Addr().String())
+	if net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return address.Scheme + "://" + net.JoinHostPort(host, port)
 }

@@ -54,7 +54,7 @@ type Server struct {
 	retry   *time.Timer // runs while an address could not be bound
 	wg      sync.WaitGroup
 
-	lacksPrivateSocket bool // see bindMissing
+	lacksAccountSocket bool // see bindPrivate
 }
 
 // boundServer is one address.
@@ -78,8 +78,8 @@ func NewServer(log hclog.Logger, api http.Handler) *Server {
 func (s *Server) Apply(cfg Settings) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if cfg.isPrivate {
-		_ = safefile.MkdirAll(filepath.Dir(cfg.listen[0].Address), 0o700) // Binding the socket reports a failure.
+	if cfg.IsPrivate() {
+		_ = safefile.MkdirAll(filepath.Dir(cfg.accountSocket.Address), 0o700) // Binding the socket reports a failure.
 	}
 	if cfg.closed() {
 		cfg.owners = s.ownerTokens(cfg.listen)
@@ -103,34 +103,62 @@ func (s *Server) Apply(cfg Settings) error {
 			}
 		}
 	}
+	if cfg.IsPrivate() {
+		s.bindPrivate()
+	}
 	return s.bindMissing(s.log.Error)
 }
 
-// bindMissing binds the addresses that are not bound yet, and tries again later if one fails:
-// often the process that uses it is just ending. The private socket is tried only once. Otherwise a second agent
-// would take it while the first one restarts, and get the commands for that agent. mu is held.
+// bindPrivate binds the private sockets that are missing or have been deleted. After a failure, the account's socket is not
+// tried again. Otherwise a second agent would take it while the first one restarts, and get the commands for that agent.
+// mu is held.
+func (s *Server) bindPrivate() {
+	var errs []error
+	cfg := s.guard.Load()
+	for _, address := range cfg.listen {
+		if bound := s.servers[address]; bound != nil && !bound.listener.(*unixListener).isInPlace() {
+			s.unbind(context.Background(), address)
+		}
+		isOfAccount := address == cfg.accountSocket
+		if s.servers[address] != nil || isOfAccount && s.lacksAccountSocket {
+			continue
+		}
+		if err := s.bind(address); err != nil {
+			s.lacksAccountSocket = s.lacksAccountSocket || isOfAccount
+			errs = append(errs, err)
+		}
+	}
+	if len(errs) > 0 && len(s.servers) == 0 {
+		s.log.Warn("running without a socket, so commands cannot reach this agent: set web.listen", "error", errors.Join(errs...))
+	}
+}
+
+// bind binds one address. mu is held.
+func (s *Server) bind(address config.Listener) error {
+	l, err := listen(address, s.guard.Load().socketMode, s.certificate)
+	if err != nil {
+		return err
+	}
+	s.servers[address] = &boundServer{s.newHTTPServer(), l}
+	s.log.Info("HTTP API listening", "address", address)
+	if s.serving {
+		s.serve(address)
+	}
+	return nil
+}
+
+// bindMissing binds the addresses of web.listen that are not bound yet, and tries again later if one fails:
+// often the process that uses it is just ending. mu is held.
 func (s *Server) bindMissing(report func(msg string, args ...any)) error {
 	var errs []error
 	cfg := s.guard.Load()
 	for _, address := range cfg.listen {
-		if s.servers[address] != nil || cfg.isPrivate && s.lacksPrivateSocket {
+		if s.servers[address] != nil || cfg.IsPrivate() {
 			continue
 		}
-		l, err := listen(address, cfg.socketMode, s.certificate)
-		if err != nil && cfg.isPrivate {
-			s.lacksPrivateSocket = true
-			s.log.Warn("running without a socket, so commands cannot reach this agent: set web.listen", "error", err)
-			continue
-		}
-		if err != nil {
+		if err := s.bind(address); err != nil {
 			report("cannot serve the HTTP API on this address, trying again", "address", address, "error", err)
 			errs = append(errs, fmt.Errorf("web.listen: %w", err))
-			continue
-		}
-		s.servers[address] = &boundServer{s.newHTTPServer(), l}
-		s.log.Info("HTTP API listening", "address", address)
-		if s.serving {
-			s.serve(address)
 		}
 	}
 	if len(errs) > 0 && s.serving && s.retry == nil {
@@ -246,4 +274,16 @@ func (s *Server) Addresses() []string {
 		list = append(list, bound.listener.Addr().String())
 	}
 	return list
+}
+
+// URLs lists the bound addresses in the order of the settings, in the form in which a client on this machine needs them.
+func (s *Server) URLs() (urls []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, address := range s.guard.Load().listen {
+		if bound := s.servers[address]; bound != nil {
+			urls = append(urls, localURL(address, bound.listener))
+		}
+	}
+	return urls
 }

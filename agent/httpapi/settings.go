@@ -21,7 +21,7 @@ type Settings struct {
 	listen            []config.Listener
 	certFile, keyFile string // of https listeners
 	socketMode        os.FileMode
-	isPrivate         bool // listen has only config.Web.PrivateSocket
+	accountSocket     config.Listener // config.Web.PrivateSocket, which all agents of the account compete for; zero with web.listen
 	tokens            []token
 	anonymous         config.Scope // see config.Web
 	proxy             *proxy       // nil: none
@@ -65,10 +65,19 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 		out.socketMode = *web.SocketMode
 	}
 	if web.PrivateSocket != "" {
-		out.listen = []config.Listener{{Scheme: "unix", Address: web.PrivateSocket}}
-		out.socketMode, out.isPrivate = privateSocketMode, true
+		out.accountSocket = config.Listener{Scheme: "unix", Address: web.PrivateSocket}
+		out.listen, out.socketMode = []config.Listener{out.accountSocket}, privateSocketMode
 	}
 	return out, errors.Join(errs...)
+}
+
+// IsPrivate reports whether the API has private sockets instead of the addresses of web.listen.
+func (s Settings) IsPrivate() bool { return s.accountSocket.Address != "" }
+
+// WithOwnSocket returns private settings with a further socket, which no other agent competes for.
+func (s Settings) WithOwnSocket(path string) Settings {
+	s.listen = []config.Listener{{Scheme: "unix", Address: path}, s.accountSocket}
+	return s
 }
 
 // closed reports whether requests need a token, or a sign-in through the proxy.
@@ -95,7 +104,7 @@ func (s *Settings) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 func CheckListen(web *config.Web) []error {
 	cfg, err := NewSettings(web, "")
 	problems := []error{err}
-	if cfg.isPrivate { // The agent also runs without that socket.
+	if cfg.IsPrivate() { // The agent also runs without that socket.
 		cfg.listen = nil
 	}
 	for _, address := range cfg.listen {

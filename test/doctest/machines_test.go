@@ -181,7 +181,7 @@ func (m *machines) shell(machine, commands string, exitCode int) (string, error)
 	cmd := exec.CommandContext(ctx, "sh", "-ec", prelude+script)
 	var output strings.Builder
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = m.path(machine, ""), &output, time.Minute
-	cmd.Env = []string{"ROOT=" + m.root, "PATH=" + os.Getenv("PATH"), testutil.NoSendmail}
+	cmd.Env = []string{"ROOT=" + m.root, "PATH=" + os.Getenv("PATH"), testutil.NoSendmail, testutil.NoRegistry}
 	replies, err := cmd.StdinPipe()
 	testutil.Must(m.t, err)
 	requests, err := cmd.StdoutPipe()

@@ -44,7 +44,7 @@ func (a *oldAgent) logFile() string   { return filepath.Join(a.private, a.name+"
 func (a *oldAgent) program(args ...string) *exec.Cmd {
 	cmd := exec.Command(a.binary, args...)
 	cmd.Dir, cmd.SysProcAttr = a.dir, testcluster.ProcessAttributes()
-	cmd.Env = []string{"PATH=/usr/bin:/bin", "TZ=UTC", "USER=operator", testutil.NoSendmail, "YACRON2_HTTP_ADDR=unix://" + a.socket()}
+	cmd.Env = []string{"PATH=/usr/bin:/bin", "TZ=UTC", "USER=operator", testutil.NoSendmail, testutil.NoRegistry, "YACRON2_HTTP_ADDR=unix://" + a.socket()}
 	return cmd
 }
 

@@ -33,8 +33,8 @@ type scheduler struct {
 }
 
 // environment is that of the schedulers and of the bare loop. A larger one would slow down only the shells
-// that inherit it.
-var environment = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TZ=UTC"}
+// that inherit it. The agents must not register with those of the account.
+var environment = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TZ=UTC", "YACRON2_AGENTS_DIR="}
 
 // schedulers returns the bare loop, followed by what is compared with it. Each has its turns.
 func schedulers(agent, release, supercronic string) []*scheduler {

@@ -46,6 +46,9 @@ API socket of the packages. Without \-address and YACRON2_HTTP_ADDR, commands tr
 .I ~/.local/state/yacron2
 Default data directory and private socket of an ordinary account.
 .TP
+.I /tmp/yacron2-agents-UID
+The running agents of an ordinary account, and their sockets. For root, this directory is in /run.
+.TP
 .I /var/lib/yacron2
 Data directory of the packages: votes, history and pauses.
 .SH SEE ALSO

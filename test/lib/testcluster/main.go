@@ -16,6 +16,7 @@ func Main(m *testing.M, parallel int) int {
 	}
 	testutil.Parallel(parallel)
 	testutil.HideSendmail()
+	testutil.HideRegistry()
 	testutil.UseUTC()
 	// By default, each process with the race detector sleeps for a second before it exits.
 	if err := os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")); err != nil {

@@ -1,0 +1,46 @@
+package command
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/test/lib/testutil"
+)
+
+func TestTokenGoesOnlyToATrustedDefaultListener(t *testing.T) {
+	testutil.Root(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, "got ["+r.Header.Get("Authorization")+"]", http.StatusInternalServerError)
+	}))
+	defer server.Close()
+	m := newMachine(t)
+	m.TCPAddress, m.env[envToken] = server.URL, "secret"
+	m.run("reload").expect(t, exitFailed, nil, []string{"got [Bearer secret]"})
+
+	listener, err := server.Listener.(*net.TCPListener).SyscallConn()
+	require.NoError(t, err)
+	require.NoError(t, listener.Control(func(fd uintptr) { assert.NoError(t, unix.Fchown(int(fd), 1, -1)) }))
+	withheld := []string{"the token was not sent to " + server.URL + ", because a different account listens there", "-address"}
+	m.run("reload").expect(t, exitFailed, nil, withheld)
+	m.run("status").expect(t, exitTrouble, nil, withheld)
+
+	m.run("reload", "-address", server.URL).expect(t, exitFailed, nil, []string{"got [Bearer secret]"})
+	m.run("reload", "-token", "").expect(t, exitFailed, nil, []string{"got []"})
+}
+
+// Systems that cannot tell the owner of a listener use this check.
+func TestCheckIsAgent(t *testing.T) {
+	for answer, isAgent := range map[string]bool{`{"ok": true}`: true, `{"ok": false, "reason": "stopping"}`: true, `{}`: false, "<html>": false} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
+		err := checkIsAgent(t.Context(), server.URL)
+		assert.Equal(t, isAgent, err == nil, "whether %s comes from an agent; error: %v", answer, err)
+		server.Close()
+	}
+}
