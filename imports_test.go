@@ -92,8 +92,7 @@ var mayImport = map[string][]string{
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/ledger":  {"core", "election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/lists", "internal/timing", "internal/wallclock"},
-	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/lists", "internal/timing"},
-	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
+	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/ledger", "scheduler/outcome", "internal/timing"},
 
 	"scheduler/jobfiles":  {"internal/notify"},
 	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/jobfiles", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
@@ -177,12 +176,12 @@ var testsMayImport = map[string][]string{
 	"*": {"test/lib/testutil", "test/lib/webhooktest", "internal/pki", "store/storetest"},
 
 	".":            {"api"},
-	"agent/repair": {"agent/config", "agent/health", "scheduler/schedule"},
-	"agent/health": {"agent/config", "scheduler/schedule"},
+	"agent/health": {"agent/config", "scheduler/display", "scheduler/schedule"},
 	"agent":        {"ui", "test/lib/realstore", "internal/exposition", "test/lib/openapi"},
 	"agent/alarm":  {"scheduler/schedule"},
 
 	"scheduler/history/archive": {"core"},
+	"scheduler/ledger":          {"agent/config", "agent/health", "agent/repair", "api", "scheduler"},
 
 	"agent/confine":        {"agent/alarm"},
 	"agent/hostjobs":       {"agent/config"},

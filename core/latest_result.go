@@ -47,18 +47,18 @@ func (l *LatestResult) Add(r *Record) bool {
 	return true
 }
 
-// outranks reports whether one of the earlier runs is newer than r. A success without a firing stands for all firings before
-// it. A failure without a firing does not, so that a later repair of the newest firing still counts.
+// outranks reports whether one of the earlier runs is newer than r. A success without a firing also outranks the later repeats
+// of the firings before it. A failure without a firing does not, so that a repair of the newest firing still counts.
 func (l *LatestResult) outranks(r *Record) bool {
-	place := cmp.Or(r.Firing, r.began())
 	isOlderAttempt := r.Firing == l.firing && r.attemptID().Compare(l.attempt) < 0
-	return place < max(l.firing, l.plainSuccess) || isOlderAttempt || r.began() < l.plainRun
+	repeatsSettledFiring := r.Firing != 0 && r.RequestedAt != 0 && r.Firing < l.plainSuccess
+	return cmp.Or(r.Firing, r.began()) < l.firing || isOlderAttempt || repeatsSettledFiring || r.began() < l.plainRun
 }
 
-// began returns when a run started, or an estimate if no start is known.
+// began returns when a run started. If that is not known, a firing may have waited until its end was recorded.
 func (r *Record) began() Time {
-	if r.Result == Lost { // The end of a lost run is only when a node noticed the loss.
-		return cmp.Or(r.Started, max(r.Firing, r.RequestedAt))
+	if r.Firing == 0 && r.Result == Lost {
+		return r.Started
 	}
 	return cmp.Or(r.Started, r.Ended)
 }

@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // Outbox holds the outcomes that may not have reached the history yet. They are stored in the same write as
 // the decisions that caused them. So if a node dies before it writes a record, the next owner writes it.
 type Outbox []Outcome
@@ -113,4 +115,14 @@ func (p *planner) recordFiringsOf(job JobID, firings Span, count int64, v verdic
 		Run:   Run{Chain: p.chain.Key, Job: job, Firing: firings.Last, Attempt: 1},
 		First: firings.First, Count: count, Result: v.result, Cause: v.cause, Final: true,
 	})
+}
+
+// Final returns the newest outcome of a job in a round that no retry follows, or nil.
+func (b Outbox) Final(job JobID, firing Time) *Outcome {
+	for i, o := range slices.Backward(b) {
+		if o.Job == job && o.Firing == firing && o.Final {
+			return &b[i]
+		}
+	}
+	return nil
 }

@@ -195,7 +195,7 @@ func (cs Chains) notWaiting(e *trackedJob, at time.Time) error {
 		return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
 	}
 	past := cs.plan.pastRound(e.chain, at)
-	if ended, _ := past.results(); past.WasFenced(e.name, at) && past.mayHaveWaitedAt(e.job, ended) {
+	if ended, _ := past.results(); past.Of(e.name).WasFenced() && past.mayHaveWaitedAt(e.job, ended) {
 		return fmt.Errorf("%w: the cluster has lost data, so this round may already have been decided. "+
 			"If the steps after it have not run, add -again", ErrNotWaiting)
 	}

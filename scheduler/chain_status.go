@@ -57,8 +57,7 @@ func (cs Chains) round(name string, at time.Time, archived ...history.Record) (c
 		return c, false
 	}
 	open := cs.plan.openRounds(e.chain)
-	shown := cs.inspector.showRounds(open)
-	shown.Records.Older = archived
+	shown := cs.inspector.showRounds(open, archived...)
 
 	c = Chain{First: e.chain.members[0].name, At: at.UTC(), Rounds: shown.Rounds(at.UTC(), e.job.RetainRounds)}
 	if at.IsZero() && len(c.Rounds) > 0 {
@@ -67,7 +66,7 @@ func (cs Chains) round(name string, at time.Time, archived ...history.Record) (c
 	c.revision = open.Rounds.At(millis(c.At)).Revision()
 	known := slices.ContainsFunc(c.Rounds, c.At.Equal)
 	if open.Rounds.At(millis(c.At)) != nil {
-		shown.Records.Older = slices.Concat(archived, e.chain.keptRecords(c.At))
+		shown = cs.inspector.showRounds(open, slices.Concat(archived, e.chain.keptRecords(c.At))...)
 	}
 	for _, member := range e.chain.members {
 		step := Step{Job: member.job, Awaiting: cs.inspector.awaiting(open, member)}

@@ -6,43 +6,41 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/scheduler/round"
+	"github.com/yacron2/yacron2/scheduler/ledger"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // A state forgets a round once the round has finished, so a backfill or a late approval must tell the core what happened
-// in that round. This file decides what the records of package round allow.
+// in that round. This file decides what the ledger of that round allows. In a cluster, a missing record proves nothing.
 
 // pastRound is the evidence about one round of a chain.
 type pastRound struct {
-	*round.Records
-	history *history.DB
-	chain   *jobChain
-	at      time.Time
+	*ledger.Round
+	history    *history.DB
+	chain      *jobChain
+	nodeFilter string
+	outbox     core.Outbox // It has the outcomes that the history may not have yet.
+	at         time.Time
 }
 
 func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
-	records := p.recordsOf(c)
-	records.Older = c.keptRecords(at)
-	return pastRound{Records: records, history: p.history, chain: c, at: at}
+	_, nodeFilter := p.recentOf(c)
+	return pastRound{
+		Round:   ledger.ReadRound(p.recordsAt(c, at, c.keptRecords(at)), at),
+		history: p.history, chain: c, nodeFilter: nodeFilter, outbox: p.loop.State(c.key()).Outbox, at: at,
+	}
 }
 
-// recordsOf returns the recent records of a chain.
-func (p *jobTable) recordsOf(c *jobChain) *round.Records {
-	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox}
-	if c.lane != sharedLane {
-		records.Recent, records.NodeFilter = p.history.Host(p.node()), p.node()
-	}
-	return records
-}
+// mayLackRuns reports whether the recent history may have dropped a job's runs in the round.
+func (r pastRound) mayLackRuns(job string) bool { return !r.history.RunsSince(job).Before(r.at) }
 
 // hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not
 // start". Set synced if this node has the records of all reachable nodes.
 func (r pastRound) hasPassedOver(job *jobspec.Job, synced bool) bool {
-	if r.MayLackRuns(job.Name, r.at) || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
+	if r.mayLackRuns(job.Name) || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
 		return false
 	}
 	if r.chain.lane != sharedLane {
@@ -61,11 +59,9 @@ func (r pastRound) hasLaterRecords(synced bool) bool {
 // hasBegun reports whether a job has run or waited in the round. Firings that never got a round are tracked in
 // core.State.NeverStarted instead.
 func (r pastRound) hasBegun() bool {
-	return slices.ContainsFunc(r.chain.members, func(e *trackedJob) bool {
-		if m := r.Miss(e.name, r.at); m != nil && e.job.IsStep() && m.Firing.Equal(r.at) {
-			return true
-		}
-		return r.Ran(e.name, r.at)
+	return r.Has(func(e *ledger.Entry) bool {
+		m := e.RecordedMiss()
+		return e.HasRun() || m != nil && e.Job.IsStep() && m.Firing.Equal(r.at)
 	})
 }
 
@@ -74,15 +70,15 @@ func (r pastRound) mayHaveBeenReplaced(job *jobspec.Job) bool {
 	if !job.IsStep() && job.ConcurrencyPolicy == jobspec.Replace {
 		return true
 	}
-	return r.HasSkip(job.Name, r.at, func(s Skip) bool { return s.Code == CodeReplaced })
+	return r.Of(job.Name).HasSkip(func(s *Skip) bool { return s.Code == CodeReplaced })
 }
 
 // recordShowsNoStart reports whether a job was missed, skipped or blocked when the round first ran.
 func (r pastRound) recordShowsNoStart(job *jobspec.Job) bool {
-	if m := r.Miss(job.Name, r.at); m != nil {
+	if m := r.Of(job.Name).RecordedMiss(); m != nil {
 		return m.Code != CodeFenced
 	}
-	return r.HasSkip(job.Name, r.at, func(s Skip) bool {
+	return r.Of(job.Name).HasSkip(func(s *Skip) bool {
 		mayHaveRunInOtherChain := s.Code == CodeRemoved
 		return !mayHaveRunInOtherChain && r.isFirstPass(s.RepeatedAt)
 	})
@@ -95,7 +91,7 @@ func (r pastRound) isFirstPass(requestedAt time.Time) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
-		run := r.history.RecordOf(e.name, r.at, requestedAt, 1, r.NodeFilter)
+		run := r.history.RecordOf(e.name, r.at, requestedAt, 1, r.nodeFilter)
 		isNewRound := !firesAt(e.job, r.at) && requestedAt.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)
 	})
@@ -119,24 +115,49 @@ func byID[T any](byName map[string]T, names core.Names) map[core.JobID]T {
 // it run.
 func (r pastRound) results() (ended map[string]core.Result, sources map[string]core.Time) {
 	ended, sources = make(map[string]core.Result, len(r.chain.members)), make(map[string]core.Time)
-	jobs := lists.Map(r.chain.members, func(e *trackedJob) *jobspec.Job { return e.job })
-	recorded := r.Results(jobs, r.at)
-	for _, job := range jobs {
-		result := recorded[job.Name]
-		if result.Result != 0 && job.IsSource && !result.LacksEnd { // A job that has started may have values.
-			sources[job.Name] = millis(result.RepeatedAt)
+	for i := range r.Entries {
+		e := &r.Entries[i]
+		result, repeatedAt := r.resultOf(e), millis(e.RepeatedAt())
+		o := r.outbox.Final(r.history.Names().ID(e.Job.Name), millis(r.at))
+		if o != nil && o.RequestedAt >= repeatedAt && !core.IsTrial(o.Request) {
+			result, repeatedAt = o.Result, o.RequestedAt
 		}
-		if final := cmp.Or(result.Result, r.presumedResult(job)); final != 0 {
-			ended[job.Name] = final
+		if lacksEnd := result == core.Missed && e.Run != nil; result != 0 && e.Job.IsSource && !lacksEnd { // It may have values.
+			sources[e.Job.Name] = repeatedAt
+		}
+		if final := cmp.Or(result, r.presumedResult(e.Job.Job)); final != 0 {
+			ended[e.Job.Name] = final
 		}
 	}
 	return ended, sources
 }
 
+// resultOf converts an entry of the ledger. It returns 0 if no record shows the result. A run without an end counts as missed.
+func (r pastRound) resultOf(e *ledger.Entry) core.Result {
+	// The record of a miss or a poll can stay in the history after the record of a later run was dropped.
+	mayBeOutdated := r.mayLackRuns(e.Job.Name)
+	switch {
+	case e.Run != nil && e.Run.Outcome == history.NotYet && mayBeOutdated:
+		return 0
+	case e.Run != nil && e.Cause != ledger.Skipped:
+		return cmp.Or(outcome.ResultOf(e.Run.Outcome), core.Missed)
+	case e.IsRecordedAsMissed():
+		if mayBeOutdated {
+			return 0
+		}
+		return core.Missed
+	case e.Cause == ledger.Blocked:
+		return core.Blocked
+	case e.Cause == ledger.Skipped, e.Cause == ledger.Paused, e.Cause == ledger.Missed, e.Job.SwitchedOff():
+		return core.Skipped
+	}
+	return 0
+}
+
 // presumedResult returns the result of a job without a record in the round. It is 0 if the record may have been dropped.
 func (r pastRound) presumedResult(job *jobspec.Job) core.Result {
 	switch {
-	case r.MayLackRuns(job.Name, r.at):
+	case r.mayLackRuns(job.Name):
 		return 0
 	case job.IsStep(): // The step may have joined the chain later.
 		return core.Skipped
@@ -149,17 +170,15 @@ func (r pastRound) presumedResult(job *jobspec.Job) core.Result {
 func (r pastRound) mayDecideAgain(gate *jobspec.Job) (allowed bool, replaces time.Time) {
 	ended, _ := r.results()
 	for _, before := range gate.After {
-		if run := r.Newest(before, r.at); run != nil {
-			replaces = timing.Later(replaces, run.RepeatedAt)
-		}
+		replaces = timing.Later(replaces, r.Of(before).LastRequest())
 	}
 	if ended[gate.Name] == core.Succeeded || ended[gate.Name] == core.Blocked {
 		return false, replaces
 	}
-	if decision := r.Newest(gate.Name, r.at); decision != nil && !decision.RepeatedAt.Before(replaces) {
+	if decision := r.Of(gate.Name).Run; decision != nil && !decision.RepeatedAt.Before(replaces) {
 		return true, decision.RepeatedAt
 	}
-	if r.WasFenced(gate.Name, r.at) {
+	if r.Of(gate.Name).WasFenced() {
 		return r.mayHaveWaitedAt(gate, ended), replaces
 	}
 	return r.stoppedAt(gate, ended), replaces
@@ -172,7 +191,7 @@ func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Resu
 		return ended[before] != core.Succeeded && gate.TriggerRule != jobspec.AllDone
 	}
 	wentOn := func(e *trackedJob) bool {
-		return slices.Contains(e.job.After, gate.Name) && r.Ran(e.name, r.at)
+		return slices.Contains(e.job.After, gate.Name) && r.Of(e.name).HasRun()
 	}
 	return !slices.ContainsFunc(gate.After, isObstacle) && !slices.ContainsFunc(r.chain.members, wentOn)
 }
@@ -180,7 +199,7 @@ func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Resu
 // stoppedAt reports whether the round stopped at an approval: its dependencies were satisfied, but the steps
 // after it did not start. This can happen if a reload replaced the approval or too many rounds were waiting.
 func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (stopped bool) {
-	missed := r.Miss(gate.Name, r.at)
+	missed := r.Of(gate.Name).RecordedMiss()
 	for _, before := range gate.After {
 		// A record that the approval was missed proves that it was part of the round. A dependency without
 		// records either joined the chain later or has had its records dropped.
@@ -203,5 +222,6 @@ func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (s
 }
 
 func (r pastRound) hasRecordOf(job string) bool {
-	return r.Ran(job, r.at) || r.Miss(job, r.at) != nil || r.HasSkip(job, r.at, func(Skip) bool { return true })
+	e := r.Of(job)
+	return e.HasRun() || e.RecordedMiss() != nil || e.HasSkip(func(*Skip) bool { return true })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // inspector answers questions about jobs and rounds. It collects the values for package display, and changes nothing.
@@ -26,10 +27,13 @@ type inspector struct {
 // show returns what this node knows of a chain now.
 func (v *inspector) show(c *jobChain) *display.Chain { return v.showRounds(v.plan.openRounds(c)) }
 
-func (v *inspector) showRounds(open *openRounds) *display.Chain {
+// showRounds is show for a state that the caller has read. older has records of one round that the history may have dropped.
+func (v *inspector) showRounds(open *openRounds, older ...history.Record) *display.Chain {
 	c := open.chain
+	recent, _ := v.plan.recentOf(c)
 	shown := &display.Chain{
-		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Records: v.plan.recordsOf(c),
+		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Recent: recent,
+		Records: func(at time.Time) *ledger.Chain { return v.plan.recordsAt(c, at, older) }, HasOlder: len(older) > 0,
 		Timetable: c.table, State: open.State, Shared: c.lane == sharedLane, InFallback: c.inFallback(),
 	}
 	for _, e := range c.members {

@@ -81,7 +81,7 @@ func (p *jobTable) isTrial(e *trackedJob, q core.Request, values *history.RunVal
 		return !e.job.Schedule.Manual() && !ledger.HasOwnValues(e.job, values, p.ownStart(e, p.lastFiringRun(e)))
 	}
 	earlier := p.ownStart(e, at)
-	beginsRound := earlier == nil && !e.job.IsStep() && !p.wasDue(e, at)
+	beginsRound := earlier == nil && !e.job.IsStep() && !p.pastRound(e.chain, at).Of(e.name).WasDue()
 	return !beginsRound && !ledger.HasOwnValues(e.job, values, earlier)
 }
 
@@ -91,22 +91,16 @@ func (p *jobTable) lastFiringRun(e *trackedJob) (newest time.Time) {
 	return newest
 }
 
-// wasDue reports whether a firing is on record as missed, or as skipped although its work was needed.
-func (p *jobTable) wasDue(e *trackedJob, at time.Time) bool {
-	records := p.recordsOf(e.chain)
-	return records.Miss(e.name, at) != nil || records.HasSkip(e.name, at, func(s Skip) bool { return s.Code == CodePaused || s.Code == CodeLastFailed })
-}
-
 // ownStart returns the last start of a job for a firing that was not a trial, or nil.
 func (p *jobTable) ownStart(e *trackedJob, at time.Time) *history.Run {
 	starts := p.starts(e, at)
 	if at.IsZero() || len(starts) == 0 || e.chain == nil {
 		return nil
 	}
-	if own := ledger.OwnRuns(e.job, starts, p.wasDue(e, at)); len(own) > 0 {
-		return own[len(own)-1]
+	if starts = slices.DeleteFunc(starts, p.pastRound(e.chain, at).Of(e.name).IsTrial); len(starts) == 0 {
+		return nil
 	}
-	return nil
+	return slices.MaxFunc(starts, history.CompareAttempts)
 }
 
 // valuesToRepeat returns the values with which a job was last started in a round, apart from trials.

@@ -102,7 +102,8 @@ func (d *Dispatcher) dismissalNotes(name string, data []byte) (notes []history.A
 	if e == nil || e.chain == nil {
 		return nil, ErrUnknownJob
 	}
-	state, kind := d.loop.State(e.chain.key()), history.DismissalKindOf(d.plan.recordsOf(e.chain).NodeFilter)
+	_, nodeFilter := d.plan.recentOf(e.chain)
+	state, kind := d.loop.State(e.chain.key()), history.DismissalKindOf(nodeFilter)
 	for _, member := range e.chain.members {
 		if d.roles.haltedByFailure(member, &state) {
 			return nil, ErrHalted
@@ -116,6 +117,6 @@ func (d *Dispatcher) dismissalNotes(name string, data []byte) (notes []history.A
 
 // dismissals returns the recent dismissals that apply to the firings of a job which this node follows.
 func (p *jobTable) dismissals(e *trackedJob) history.Dismissals {
-	records := p.recordsOf(e.chain)
-	return history.ReadDismissals(records.Recent.Annotations(history.DismissalKindOf(records.NodeFilter), e.name))
+	recent, nodeFilter := p.recentOf(e.chain)
+	return history.ReadDismissals(recent.Annotations(history.DismissalKindOf(nodeFilter), e.name))
 }

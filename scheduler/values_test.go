@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -322,11 +323,15 @@ func TestRepeatUsesTheValuesOfTheStart(t *testing.T) {
 		require.NoError(t, h.repeatWith("mail", at, map[string]string{"TO": "ops"}))
 		require.NoError(t, h.repeatWith("refund", at, nil))
 		require.NoError(t, h.repeatWith("refund", at, map[string]string{"CUSTOMER": "4712"}))
+		require.NoError(t, h.repeatWith("refund", at, nil))
 		plain := h.startRoundWith("refund", nil)
 		require.NoError(t, h.repeatWith("refund", plain, nil))
 
-		assert.Equal(t, []string{"4711", "4711", "4712", "all", "all"}, h.saw("refund", "CUSTOMER"), "values of the first job")
-		assert.Equal(t, []string{"everybody", "ops", "ops", "ops", "everybody", "everybody"}, h.saw("mail", "TO"), "values of the step")
+		assert.Equal(t, []string{"4711", "4711", "4712", "4711", "all", "all"}, h.saw("refund", "CUSTOMER"), "values of the first job")
+		const usual = "everybody"
+		assert.Equal(t, []string{usual, "ops", usual, usual, usual, usual, usual}, h.saw("mail", "TO"), "values of the step")
+		trials := lists.Map(h.history.Runs("mail"), func(r history.Run) bool { return r.Trial })
+		assert.Equal(t, []bool{false, true, false, true, false, false, false}, trials, "trials among the runs of the step")
 	})
 }
 
@@ -335,7 +340,8 @@ func TestRepeatAsksForAValueThatIsNotRecorded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				declared, set := parameters(jobspec.Parameter{Name: name, Default: "the-default"}), map[string]string{name: value}
-				h.begin(false, nil, linked(testJob(t, "refund", everyHour, declared), testJob(t, "mail", everyHour, after("refund"), declared))...)
+				required := parameters(jobspec.Parameter{Name: name, Required: true})
+				h.begin(false, nil, linked(testJob(t, "refund", everyHour, declared), testJob(t, "mail", everyHour, after("refund"), required))...)
 				wait(time.Minute)
 				at := h.startRoundWith("refund", set)
 				assert.ErrorContains(t, h.repeatWith("refund", at, nil), "-set "+name+"=", "a repeat without the value")
@@ -343,7 +349,7 @@ func TestRepeatAsksForAValueThatIsNotRecorded(t *testing.T) {
 				require.NoError(t, h.repeatWith("mail", at, set))
 				require.NoError(t, h.repeatWith("refund", at, set))
 				assert.Equal(t, []string{value, value}, h.saw("refund", name), "values of the first job")
-				assert.Equal(t, []string{"the-default", value}, h.saw("mail", name), "the step must not fall back on its default")
+				assert.Equal(t, []string{value}, h.saw("mail", name), "the step must not start without its own value")
 				assert.Contains(t, h.lastCause("mail"), "secret or no longer known", "cause in the step's record")
 			})
 		})
@@ -425,6 +431,19 @@ func TestArchivedRoundIsRepairedThroughAJoin(t *testing.T) {
 				require.NoError(t, h.repeatWith("left", failed, nil))
 				assert.ElementsMatch(t, c.want, h.saw("publish", "ROWS")[laterRounds:], "values of the join in the repaired round")
 			})
+		})
+	}
+}
+
+func TestPlainRunIsATrialOnlyIfItStandsInForAFiring(t *testing.T) {
+	for schedule, want := range map[string]bool{everyHour: true, "manual": false} {
+		bubble(t, func(t *testing.T, h *harness) {
+			h.begin(false, nil, testJob(t, "refund", schedule, parameters(jobspec.Parameter{Name: "CUSTOMER", Default: "all"})))
+			for _, customer := range []string{"all", "4711"} {
+				require.NoError(t, h.StartJob(WithParameters(t.Context(), map[string]string{"CUSTOMER": customer}), "refund"))
+				wait(time.Second)
+			}
+			assert.Equal(t, []bool{false, want}, lists.Map(h.history.Runs("refund"), func(r history.Run) bool { return r.Trial }), "trials with %s", schedule)
 		})
 	}
 }

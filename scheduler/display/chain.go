@@ -2,8 +2,8 @@
 // reason why work is waiting.
 //
 // Start with [Chain], a snapshot of the scheduler's data. The package only reads that snapshot and the
-// history, so it cannot start a job. Where records are absent it has to guess, and therefore no decision may
-// rely on its results.
+// history, so it cannot start a job. The ledger says what has happened to a job that has a record. Where records are
+// absent, the package has to guess, and therefore no decision may rely on its results.
 package display
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/round"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // Chain is what one node knows about a chain at one instant. It caches its results, and is not safe
@@ -31,9 +31,13 @@ type Chain struct {
 	// so without a majority.
 	Shared, InFallback bool
 
-	// Records includes older records only for the round that is shown.
-	Records *round.Records
+	Recent History
+	// Records returns the input for the ledger of a round. HasOlder is set if that includes older records than Recent has,
+	// for the round that is shown.
+	Records  func(at time.Time) *ledger.Chain
+	HasOlder bool
 
+	rounds map[core.Time]*ledger.Round
 	byName map[string]*Job
 	steps  map[core.Mark]*Step
 }
@@ -111,8 +115,8 @@ type FullLimit struct {
 	Users      []string // Users names the job of each run that has a slot.
 }
 
-func (c *Chain) id(job string) core.JobID  { return c.Records.Recent.Names().ID(job) }
-func (c *Chain) name(id core.JobID) string { return c.Records.Recent.Names().Name(id) }
+func (c *Chain) id(job string) core.JobID  { return c.Recent.Names().ID(job) }
+func (c *Chain) name(id core.JobID) string { return c.Recent.Names().Name(id) }
 
 // job returns a job of the chain. For a job that has left the chain, the result contains only the name.
 func (c *Chain) job(name string) *Job {

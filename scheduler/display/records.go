@@ -4,18 +4,41 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// This file finds the records of a job in a round.
-
-// hasRun reports whether a run of a job for a firing is known, or is about to start here.
-func (c *Chain) hasRun(j *Job, at time.Time) bool {
-	return c.Records.Ran(j.Name, at) || slices.ContainsFunc(j.Starting, at.Equal)
+// History provides the recent records. It is a history.DB for the cluster, or a history.Host for one node.
+type History interface {
+	Attempt(job string, firing time.Time, node string) *history.Run
+	ClusterRuns(job string, n int) []history.Run
+	Running(job string) []history.Run
+	RunsSince(job string) time.Time
+	ClusterMissed(job string, n int) []history.Missed
+	Annotations(kind, job string) []history.Annotation
+	Names() core.Names
 }
 
-func (c *Chain) wasMissed(job string, at time.Time) bool { return c.Records.Miss(job, at) != nil }
+// entry returns what the ledger says about a job in a round, including its trials.
+func (c *Chain) entry(job string, at time.Time) *ledger.Entry {
+	firing := core.TimeOf(at)
+	if c.rounds[firing] == nil {
+		if c.rounds == nil {
+			c.rounds = make(map[core.Time]*ledger.Round)
+		}
+		records := c.Records(at)
+		records.ShowsTrials = true
+		c.rounds[firing] = ledger.ReadRound(records, at)
+	}
+	return c.rounds[firing].Of(job)
+}
+
+// mayLackRuns reports whether the recent history may have dropped a job's runs in a round.
+func (c *Chain) mayLackRuns(job string, at time.Time) bool {
+	return !c.Recent.RunsSince(job).Before(at)
+}
 
 // closedByMove returns the rounds in which a step was waiting when it moved to a different chain.
 // If the step's first job was replaced, no other record of the chain shows these rounds.
@@ -23,8 +46,8 @@ func (c *Chain) closedByMove(job *Definition) (closed []time.Time) {
 	if !job.isStep() {
 		return nil
 	}
-	for _, m := range c.Records.Misses(job.Name) {
-		if m.Doubt == history.Moved {
+	for _, m := range c.Recent.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
+		if m.Doubt == history.Moved && !(c.Shared && m.HostJob) {
 			closed = append(closed, m.Firing)
 		}
 	}
@@ -36,17 +59,11 @@ func (c *Chain) movedDuring(job *Definition, at time.Time) bool {
 	return slices.ContainsFunc(c.closedByMove(job), at.Equal)
 }
 
-// skipOfFirstJob returns the stored skip of a first job in a round. It is zero if there is none, or the job was replaced.
-func (c *Chain) skipOfFirstJob(job *Definition, at time.Time) outcome.Skip {
-	if job.isStep() {
-		return outcome.Skip{}
-	}
-	for _, skip := range c.Records.Skips(job.Name) {
-		if skip.Covers(at) && skip.Code != outcome.CodeReplaced {
-			return skip
-		}
-	}
-	return outcome.Skip{}
+func isReplacement(s *outcome.Skip) bool { return s.Code == outcome.CodeReplaced }
+
+// wasSkipped reports whether a first job has a record that it did not start in a round.
+func wasSkipped(e *ledger.Entry) bool {
+	return !e.Job.IsStep() && e.HasSkip(func(s *outcome.Skip) bool { return !isReplacement(s) })
 }
 
 // replacedRounds returns the rounds in which a job was replaced. They may have no record of a run.
@@ -54,8 +71,12 @@ func (c *Chain) replacedRounds(j *Job) (rounds []time.Time) {
 	if !j.Replaces {
 		return nil
 	}
-	for _, skip := range c.Records.Skips(j.Name) {
-		if skip.Code == outcome.CodeReplaced {
+	nodeFilter := c.Node.Name
+	if c.Shared {
+		nodeFilter = ""
+	}
+	for _, skip := range outcome.ReadSkips(nodeFilter, c.Recent.Annotations(outcome.SkipKind, j.Name)) {
+		if isReplacement(&skip) {
 			rounds = append(rounds, skip.Firing)
 		}
 	}

@@ -16,8 +16,8 @@ func (c *Chain) Rounds(shown time.Time, retained int) (rounds []time.Time) {
 	var requested []time.Time
 	hasAttempt := func(j *Job) bool {
 		// The record of a poll can stay in the history after the record of the final result was dropped.
-		hasAllRecords := len(c.Records.Older) > 0 || !c.Records.MayLackRuns(j.Name, shown)
-		return hasAllRecords && c.Records.Newest(j.Name, shown) != nil
+		hasAllRecords := c.HasOlder || !c.mayLackRuns(j.Name, shown)
+		return hasAllRecords && c.entry(j.Name, shown).HasRun()
 	}
 	if !shown.IsZero() && slices.ContainsFunc(c.Jobs, hasAttempt) {
 		requested = append(requested, shown)
@@ -43,8 +43,8 @@ func (c *Chain) knownRounds(all []time.Time) []time.Time {
 	}
 	for _, j := range c.Jobs {
 		all = append(all, c.closedByMove(&j.Definition)...)
-		ended := c.Records.Recent.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
-		for _, run := range append(ended, c.Records.Recent.Running(j.Name)...) {
+		ended := c.Recent.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
+		for _, run := range append(ended, c.Recent.Running(j.Name)...) {
 			all = append(all, run.Firing)
 		}
 	}
@@ -89,13 +89,14 @@ func (c *Chain) firstUnfinishedStep(at time.Time) *Step {
 
 func (c *Chain) firstJobWasSkipped(at time.Time) bool {
 	return slices.ContainsFunc(c.firstJobs(), func(j *Job) bool {
-		return !c.hasRun(j, at) && c.skipOfFirstJob(&j.Definition, at).Reason() != ""
+		e := c.entry(j.Name, at)
+		return wasSkipped(e) && !e.HasRun() && !slices.ContainsFunc(j.Starting, at.Equal)
 	})
 }
 
 // wentOnWithout reports whether a step after a job has run or waited in a round, and the job was not replaced there.
 func (c *Chain) wentOnWithout(job string, at time.Time) bool {
-	if slices.ContainsFunc(c.replacedRounds(c.job(job)), at.Equal) {
+	if c.entry(job, at).HasSkip(isReplacement) {
 		return false
 	}
 	downstream := map[string]bool{job: true}
@@ -103,7 +104,7 @@ func (c *Chain) wentOnWithout(job string, at time.Time) bool {
 		if slices.ContainsFunc(j.After, func(name string) bool { return downstream[name] }) {
 			downstream[j.Name] = true
 		}
-		if downstream[j.Name] && (c.Records.Ran(j.Name, at) || c.movedDuring(&j.Definition, at)) {
+		if downstream[j.Name] && (c.entry(j.Name, at).HasRun() || c.movedDuring(&j.Definition, at)) {
 			return true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/outcome"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
 // State is the state of a job in one round of its chain.
@@ -53,6 +53,7 @@ type inquiry struct {
 	*Step
 	chain *Chain
 	at    time.Time
+	entry *ledger.Entry
 
 	roundIsOpen bool
 	work        *core.Work  // work is nil if the state does not have the job in the round.
@@ -75,7 +76,7 @@ func (c *Chain) Step(job string, at time.Time) *Step {
 	step := &Step{job: cmp.Or(c.Kept[key], &c.job(job).Definition)}
 	c.steps[key] = step // This ends the recursion if old and new definitions form a cycle.
 
-	q := &inquiry{Step: step, chain: c, at: at, ready: at}
+	q := &inquiry{Step: step, chain: c, at: at, entry: c.entry(job, at), ready: at}
 	q.readState()
 	q.readJobsBefore()
 	q.readRun()
@@ -97,7 +98,7 @@ func (q *inquiry) readState() {
 		q.RepeatedAt = q.work.RequestedAt.UTC()
 		return
 	}
-	if o := q.chain.Records.Unpublished(q.job.Name, q.at, time.Time{}); o != nil {
+	if o := q.chain.State.Outbox.Final(q.chain.id(q.job.Name), firing); o != nil {
 		q.result = o.Result
 	}
 }
@@ -128,21 +129,13 @@ func (q *inquiry) isStoppedBy(before *Step) bool {
 	return !joinedLater
 }
 
-// readRun finds the newest attempt, unless a repeat of the round has made it obsolete.
+// readRun takes the run from the ledger, unless the state already has a later repeat of the job.
 func (q *inquiry) readRun() {
-	newest := q.chain.Records.Newest(q.job.Name, q.at)
-	isScheduled := q.work != nil && q.work.Request == 0
-	if newest != nil && (isScheduled || !newest.RepeatedAt.Before(q.RepeatedAt) || q.wasKept(newest)) {
-		q.Run = newest
-		q.RepeatedAt = newest.RepeatedAt
+	run := q.entry.Run
+	isOpen := q.work != nil && q.work.Request != 0 && q.work.Phase != core.Settled || q.awaited != nil && !q.roundIsOpen
+	if run != nil && (!run.RepeatedAt.Before(q.RepeatedAt) || run.Outcome == history.Success && !isOpen) {
+		q.Run, q.RepeatedAt = run, run.RepeatedAt
 	}
-}
-
-// wasKept reports whether a repair of an earlier job has left a step alone, because the step had succeeded.
-func (q *inquiry) wasKept(run *history.Run) bool {
-	isLater := func(s outcome.Skip) bool { return s.RepeatedAt.After(run.RepeatedAt) }
-	mayBeRepeated := q.work != nil && q.work.Phase != core.Settled || q.awaited != nil && !q.roundIsOpen
-	return run.Outcome == history.Success && !mayBeRepeated && !q.chain.Records.HasSkip(q.job.Name, q.at, isLater)
 }
 
 // is sets the state of the step. It always returns true, so that a rule can return its result.

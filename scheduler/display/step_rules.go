@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -25,7 +26,6 @@ func stepRules() []func(*inquiry) bool {
 		hasResultInState,
 		isSwitchedOff,
 		runMayBeDropped,
-		wasPaused,
 		hasRecordWithoutRun,
 		isAheadOfState,
 		isNotPartOfRound,
@@ -78,15 +78,15 @@ func hasRecordedRun(q *inquiry) bool {
 	switch {
 	case run.Outcome == "":
 		return q.is(Running, "")
-	case run.Outcome == history.Success && q.job.Approval:
+	case q.entry.Cause == ledger.Succeeded && q.job.Approval:
 		return q.is(Succeeded, cmp.Or(run.Notes...))
-	case run.Outcome == history.Success:
+	case q.entry.Cause == ledger.Succeeded:
 		return q.is(Succeeded, "")
 	case retryMayFollow && !run.RetryAt.IsZero():
 		return q.isRetriedAt(core.TimeOf(run.RetryAt))
 	case run.Outcome == history.Lost:
 		return q.is(Lost, run.FailReason)
-	case run.Outcome == history.Cancelled && q.job.Approval && run.Trigger == string(outcome.TriggerManual):
+	case q.entry.Cause == ledger.Skipped && run.Trigger == string(outcome.TriggerManual):
 		return q.is(Skipped, run.FailReason)
 	}
 	return q.is(Failed, cmp.Or(run.Cause(), string(run.Outcome)))
@@ -108,9 +108,9 @@ func wasStoppedByJobBefore(q *inquiry) bool {
 	if q.result == core.Succeeded || q.result == core.Failed {
 		return false // The step has run, whatever this node knows about the jobs before it.
 	}
-	recordedAsBlocked := q.chain.Records.WasBlocked(q.job.Name, q.at, q.RepeatedAt)
+	recordedAsBlocked := q.entry.HasSkip(func(s *outcome.Skip) bool { return s.Blocked && !s.RepeatedAt.Before(q.RepeatedAt) })
 	switch before := q.obstacle; {
-	case !recordedAsBlocked && q.result == 0 && q.RepeatedAt.IsZero() && q.chain.Records.WasFenced(q.job.Name, q.at):
+	case !recordedAsBlocked && q.result == 0 && q.RepeatedAt.IsZero() && q.entry.WasFenced():
 		return false // The step's own record takes precedence over the results of the jobs before it.
 	case before != nil && before.State != Skipped:
 		q.Presumed = q.result == 0 && !recordedAsBlocked
@@ -159,31 +159,25 @@ func isSwitchedOff(q *inquiry) bool {
 
 // runMayBeDropped applies to a round that is older than the recent runs of the job.
 func runMayBeDropped(q *inquiry) bool {
-	archiveConfirmsMiss := q.chain.Records.Older != nil && q.chain.wasMissed(q.job.Name, q.at)
+	archiveConfirmsMiss := q.chain.HasOlder && q.entry.RecordedMiss() != nil
 	hasNotRun := q.result != 0 || q.awaited != nil || archiveConfirmsMiss
-	if hasNotRun || !q.chain.Records.MayLackRuns(q.job.Name, q.at) {
+	if hasNotRun || !q.chain.mayLackRuns(q.job.Name, q.at) {
 		return false
 	}
 	return q.is(NotKnown, recordsDroppedText)
 }
 
-func wasPaused(q *inquiry) bool {
-	inPause := !q.job.isStep() && core.Spans(q.chain.job(q.job.Name).Pauses).Has(core.TimeOf(q.at))
-	if inPause || q.chain.skipOfFirstJob(q.job, q.at).Code == outcome.CodePaused {
-		return q.is(Skipped, outcome.PausedText)
-	}
-	return false
-}
-
 func hasRecordWithoutRun(q *inquiry) bool {
-	if q.chain.Records.WasFenced(q.job.Name, q.at) {
+	inPause := core.Spans(q.chain.job(q.job.Name).Pauses).Has(core.TimeOf(q.at)) // Its record may not be written yet.
+	switch e := q.entry; {
+	case !q.job.isStep() && (inPause || e.Cause == ledger.Paused):
+		return q.is(Skipped, outcome.PausedText)
+	case e.WasFenced():
 		return q.is(Missed, outcome.FencedReason(!q.chain.Shared))
-	}
-	if q.chain.wasMissed(q.job.Name, q.at) {
+	case e.RecordedMiss() != nil:
 		return q.is(Missed, "")
-	}
-	if reason := q.chain.skipOfFirstJob(q.job, q.at).Reason(); reason != "" {
-		return q.is(Skipped, reason)
+	case wasSkipped(e):
+		return q.is(Skipped, e.Reason())
 	}
 	return false
 }
@@ -208,7 +202,7 @@ func isNotPartOfRound(q *inquiry) bool {
 }
 
 func hasNoRecord(q *inquiry) bool {
-	skips := q.chain.Records.Recent.Annotations(outcome.SkipKind, q.job.Name)
+	skips := q.chain.Recent.Annotations(outcome.SkipKind, q.job.Name)
 	skipMayBeDropped := len(skips) >= history.AnnotationsPerJob && !skips[0].At.Before(q.at)
 	if skipMayBeDropped {
 		return q.is(NotKnown, recordsDroppedText)

@@ -124,7 +124,7 @@ func (c *Chain) ranInFallback(firing core.Time, w *core.Work) bool {
 	if firing == 0 {
 		return false
 	}
-	last := c.Records.Recent.Attempt(c.name(w.Job), firing.UTC(), c.Node.Name)
+	last := c.Recent.Attempt(c.name(w.Job), firing.UTC(), c.Node.Name)
 	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().RequestedAt == w.RequestedAt
 }
 

@@ -20,6 +20,9 @@ func (c *Chain) entryOf(j *Job, r *Round) Entry {
 	}
 
 	own, trials := j.splitTrials(j.runs[key(firing)], r.trialsSoFar())
+	if c.ShowsTrials {
+		own, trials = j.runs[key(firing)], nil
+	}
 	e.trials = trials
 	if len(c.Jobs) == 1 {
 		own = withoutCancelledRepeats(own, j.wasDue(firing) || c.Mark.lists(firing))

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
@@ -110,6 +111,40 @@ func (e *Entry) LastRequest() time.Time {
 		return runs[len(runs)-1].RepeatedAt
 	}
 	return time.Time{}
+}
+
+// RepeatedAt returns when a user last asked to repeat the job or an earlier job, or the zero time.
+func (e *Entry) RepeatedAt() time.Time { return e.repeatedAt }
+
+// HasRun reports whether the job has any run for the firing, including trials and obsolete runs.
+func (e *Entry) HasRun() bool { return len(e.Job.runs[key(e.First)]) > 0 }
+
+// IsTrial reports whether one of the job's runs for the firing is a trial.
+func (e *Entry) IsTrial(run *history.Run) bool {
+	return slices.ContainsFunc(e.trials, func(trial *history.Run) bool { return trial.ID == run.ID })
+}
+
+// WasDue reports whether the firing is on record as missed, or as skipped although its work was needed.
+func (e *Entry) WasDue() bool { return e.Job.wasDue(e.First) }
+
+// RecordedMiss returns the record which says that the job has missed the firing, even if it has run since, or nil.
+func (e *Entry) RecordedMiss() *history.Missed { return e.Job.missOf(e.First) }
+
+// IsRecordedAsMissed reports whether the entry follows from RecordedMiss, and not from a run or a skip.
+func (e *Entry) IsRecordedAsMissed() bool {
+	m := e.RecordedMiss()
+	return e.Run == nil && m != nil && !m.At.Before(e.repeatedAt)
+}
+
+// WasFenced reports whether the job has missed the firing because the cluster may have lost writes.
+func (e *Entry) WasFenced() bool {
+	m := e.RecordedMiss()
+	return m != nil && m.Code == outcome.CodeFenced
+}
+
+// HasSkip reports whether the job has a matching skip for the firing, in any repeat.
+func (e *Entry) HasSkip(matches func(*outcome.Skip) bool) bool {
+	return slices.ContainsFunc(slices.Collect(e.Job.skipsOf(e.First)), matches)
 }
 
 // WasCancelled reports whether a person has cancelled the newest attempt.

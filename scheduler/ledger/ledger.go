@@ -63,6 +63,12 @@ func (l *Ledger) Of(job string) []*Entry { return l.byJob[job] }
 // At returns the round of one firing.
 func (l *Ledger) At(firing time.Time) Round { return l.chain.roundOf(single(firing)) }
 
+// ReadRound is like Read and At, for a caller that needs only one round.
+func ReadRound(c *Chain, firing time.Time) *Round {
+	c.buildIndex()
+	return new(c.roundOf(single(firing)))
+}
+
 // startsWithoutFiring returns the entries of a job's unsuccessful starts that have no firing.
 func (c *Chain) startsWithoutFiring(j *Job) (entries []Entry) {
 	add := func(e Entry, began time.Time) {

@@ -21,12 +21,16 @@ type Chain struct {
 	Now    time.Time
 	// CompleteAfter is the time after which the records are complete. The record of an earlier success may be missing.
 	CompleteAfter time.Time
+	// ShowsTrials lets trials count as any other run, to show what has happened last.
+	ShowsTrials bool
 	// IsOfHost is set if each host of a cluster has its own firings.
 	IsOfHost bool
 	// Mark is set only for a chain with onMissed: run-all.
 	Mark Mark
 	// EarlierProblems is the Mark.Problems that a ledger of the firings before Period has produced.
 	EarlierProblems []Range
+
+	positions map[string]int // of the jobs, by name
 }
 
 // Job is one job of a Chain, with its records in any order.
@@ -73,6 +77,14 @@ func (j *Job) Add(r history.Record) {
 	}
 }
 
+// Run returns the run with an ID, or nil.
+func (j *Job) Run(id string) *history.Run {
+	if i := slices.IndexFunc(j.Runs, func(run *history.Run) bool { return run.ID == id }); i >= 0 {
+		return j.Runs[i]
+	}
+	return nil
+}
+
 // index finds the records of a job by their firing.
 type index struct {
 	position int   // in Chain.Jobs
@@ -95,15 +107,15 @@ func key(firing time.Time) int64 { return firing.UnixMilli() }
 // buildIndex indexes the records of all jobs. It ignores a name in "after" that does not belong to an earlier job of the
 // chain, because the definitions that a different host has published may be inconsistent.
 func (c *Chain) buildIndex() {
-	position := make(map[string]int, len(c.Jobs))
+	c.positions = make(map[string]int, len(c.Jobs))
 	for i, j := range c.Jobs {
 		j.index = index{position: i, runs: make(map[int64][]*history.Run, len(j.Runs))}
 		for _, name := range j.After {
-			if k, isKnown := position[name]; isKnown {
+			if k, isKnown := c.positions[name]; isKnown {
 				j.before = append(j.before, k)
 			}
 		}
-		position[j.Name] = i
+		c.positions[j.Name] = i
 		j.indexRuns()
 		j.indexMisses()
 		j.indexSkips()

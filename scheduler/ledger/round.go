@@ -16,7 +16,8 @@ type Round struct {
 	Firings
 	Entries []Entry // one for each job of the chain
 
-	isBehindStop []bool // for each entry; see Repeats
+	positions    map[string]int // by job name
+	isBehindStop []bool         // for each entry; see Repeats
 }
 
 // The values of Entry.Why that several rules share.
@@ -28,7 +29,7 @@ const (
 
 // roundOf combines the records of all jobs for some firings.
 func (c *Chain) roundOf(f Firings) Round {
-	r := Round{Firings: f, Entries: make([]Entry, 0, len(c.Jobs))}
+	r := Round{Firings: f, positions: c.positions, Entries: make([]Entry, 0, len(c.Jobs))}
 	for _, j := range c.Jobs {
 		r.Entries = append(r.Entries, c.entryOf(j, &r))
 	}
@@ -69,6 +70,14 @@ func (r *Round) follows(j *Job, matches func(*Entry) bool) bool {
 // isDue reports whether all jobs before a job have succeeded.
 func (r *Round) isDue(j *Job) bool {
 	return !r.follows(j, func(b *Entry) bool { return b.Cause != Succeeded })
+}
+
+// Of returns the entry of a job. For a job that is not in the chain, it returns an entry without any record.
+func (r *Round) Of(job string) *Entry {
+	if i, isKnown := r.positions[job]; isKnown {
+		return &r.Entries[i]
+	}
+	return &Entry{Job: &Job{Job: &jobspec.Job{Name: job}}, Span: r.Span}
 }
 
 // Select returns the matching entries.

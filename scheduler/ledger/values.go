@@ -14,20 +14,23 @@ import (
 // has set. A run with different values is a trial. The scheduler decides that when it admits the run, and sets history.Run.Trial.
 // The rules are applied again to the records without that flag, which an earlier version may have written.
 
-// OwnRuns returns the runs of a job for one firing that are not trials, oldest attempt first. wasDue says that the firing was
-// recorded as missed or as skipped by a pause, so that its first run does not define its values.
-func OwnRuns(job *jobspec.Job, runs []*history.Run, wasDue bool) []*history.Run {
-	own, _ := (&Job{Job: job}).split(slices.SortedFunc(slices.Values(runs), compareRecords), nil, wasDue)
-	return own
-}
-
 // splitTrials separates the runs of one firing into own runs and trials. The runs must be sorted, oldest first. earlierTrials
 // lists the trials of the earlier jobs, because a step that a trial has started is a trial too.
 func (j *Job) splitTrials(runs, earlierTrials []*history.Run) (own, trials []*history.Run) {
-	if len(runs) == 0 || runs[0].RepeatedAt.IsZero() {
-		return j.split(runs, earlierTrials, true)
+	var earlier *history.Run
+	for _, run := range runs {
+		inSameRepeat := func(trial *history.Run) bool { return trial.RepeatedAt.Equal(run.RepeatedAt) }
+		isOwn := run.RepeatedAt.IsZero() || j.hasOwnValues(run.Values, earlier) || earlier == nil && !j.IsStep() && !j.wasDue(run.Firing)
+		if isOwn && !run.Trial && !slices.ContainsFunc(earlierTrials, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
+			own = append(own, run)
+			if earlier == nil || run.Values != nil { // An inferred record has no values.
+				earlier = run
+			}
+		} else {
+			trials = append(trials, run)
+		}
 	}
-	return j.split(runs, earlierTrials, j.wasDue(runs[0].Firing))
+	return own, trials
 }
 
 // wasDue reports whether a firing is on record as missed, or as skipped by a pause or a failure. The first run for such a firing
@@ -39,24 +42,6 @@ func (j *Job) wasDue(firing time.Time) bool {
 		}
 	}
 	return j.missOf(firing) != nil
-}
-
-func (j *Job) split(runs, earlierTrials []*history.Run, wasDue bool) (own, trials []*history.Run) {
-	var earlier *history.Run
-	for _, run := range runs {
-		inSameRepeat := func(trial *history.Run) bool { return trial.RepeatedAt.Equal(run.RepeatedAt) }
-		beginsRound := earlier == nil && !j.IsStep() && !wasDue
-		isOwn := run.RepeatedAt.IsZero() || beginsRound || j.hasOwnValues(run.Values, earlier)
-		if isOwn && !run.Trial && !slices.ContainsFunc(earlierTrials, inSameRepeat) && !slices.ContainsFunc(trials, inSameRepeat) {
-			own = append(own, run)
-			if earlier == nil || run.Values != nil { // An inferred record has no values.
-				earlier = run
-			}
-		} else {
-			trials = append(trials, run)
-		}
-	}
-	return own, trials
 }
 
 // HasOwnValues reports whether each value that a user has set for a run either equals the firing's value, or supplies a value
