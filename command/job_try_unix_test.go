@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -173,4 +174,12 @@ jobs:
 
 	run(t, nil, "next", "-bundle").expect(t, exitMisuse, nil, []string{"-bundle requires one or more directories"})
 	run(t, nil, "next", "-bundle", "shared", "absent").expect(t, exitFailed, nil, []string{"cannot read this directory"})
+}
+
+func TestJobTryPassesOnStandardOutputByteForByte(t *testing.T) {
+	const dump = "\x1f\x8b\x00Gr\xfcn\r\n\nlonger than the limit\xff"
+	file := filepath.Join(t.TempDir(), "dump")
+	require.NoError(t, os.WriteFile(file, []byte(dump), 0o600))
+	dir := triedDir(t, "maxLineLength: 10, command: cat "+file)
+	assert.Equal(t, dump, run(t, nil, "job", "try", "-config-dir", dir, "it").out)
 }

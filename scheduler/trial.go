@@ -51,7 +51,7 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 	<-active.process.Done()
 
 	result := active.process.Result()
-	if !t.Job.CaptureStdout {
+	if !t.Job.CaptureStdout && !t.Job.KeepStdout {
 		result.Stdout = run.Stream{}
 	}
 	if !t.Job.CaptureStderr {
@@ -127,5 +127,6 @@ func (t Trial) spec(active *activeRun) run.Spec {
 	spec.CaptureStdout = true
 	spec.CaptureStderr = true
 	spec.StreamPrefix = ""
+	spec.AwaitWrites = true // Nothing stores the output, so a slow reader must get all of it.
 	return spec
 }

@@ -1,8 +1,10 @@
 package logging
 
 import (
+	"bytes"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -58,8 +60,16 @@ func newJobStreams(socket string) (*jobStreams, error) {
 	return &jobStreams{socket: socket, common: common}, nil
 }
 
-// Write forwards captured lines.
-func (s *jobStreams) Write(lines []byte) (int, error) { return s.common.Write(lines) }
+// Write forwards captured lines. It ends an unfinished line, which journald would hold back and then join with the
+// output of the next run.
+func (s *jobStreams) Write(lines []byte) (int, error) {
+	size := len(lines)
+	if !bytes.HasSuffix(lines, []byte("\n")) {
+		lines = append(slices.Clip(lines), '\n')
+	}
+	n, err := s.common.Write(lines)
+	return min(n, size), err
+}
 
 // Lend returns a connection that no other run is using. If none is available, it returns the common connection.
 func (s *jobStreams) Lend() (stream *os.File, giveBack func()) {

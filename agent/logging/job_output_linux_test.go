@@ -49,6 +49,22 @@ func TestEachRunHasItsOwnJournalConnection(t *testing.T) {
 	assert.Same(t, next, last, "a blocking connection should be reused")
 }
 
+func TestJournalGetsWholeLines(t *testing.T) {
+	streams, journal := newTestStreams(t)
+	for _, output := range []string{"unfinished", "next run\n"} {
+		n, err := streams.Write([]byte(output))
+		require.NoError(t, err)
+		assert.Len(t, output, n, "bytes written")
+	}
+	require.NoError(t, streams.common.file.Close())
+	conn, err := journal.Accept()
+	require.NoError(t, err)
+	defer conn.Close()
+	received, err := io.ReadAll(conn)
+	require.NoError(t, err)
+	assert.Equal(t, jobStreamHeader+"unfinished\nnext run\n", string(received))
+}
+
 func TestJournalConnectionsAreLimited(t *testing.T) {
 	streams, _ := newTestStreams(t)
 	for range maxLent {

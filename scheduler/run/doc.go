@@ -33,8 +33,9 @@
 //
 // Secrets are masked in the captured bytes, which are then split at newlines only. Each line is decoded as
 // UTF-8 (invalid bytes become U+FFFD), retained as Stream says, kept in the live Log, recorded, and re-emitted
-// with its prefix. Memory is bounded for any amount of output: a line of more than 1 MiB waits for its end in
-// a temporary file, and only its two ends are logged. Stream says how much of the line is retained.
+// with its prefix. Standard output is re-emitted without being decoded or truncated. Memory is bounded for any amount
+// of output: a line of more than 1 MiB waits for its end in a temporary file, and only its two ends are logged. Stream
+// says how much of the line is retained.
 //
 // # Processes that outlive the agent
 //

@@ -140,7 +140,7 @@ const survivorNote = "some of the run's processes survived SIGKILL: they wait fo
 // drain waits up to DrainWait for the streams, and then cuts them. It returns a note for each cut stream.
 func (p *Process) drain() (notes []string) {
 	defer p.awaitAll() // the run can be cancelled until it is over
-	grace := time.After(DrainWait)
+	grace := time.After(DrainWait - p.awaitWrites())
 	for _, s := range p.streams {
 		if s == nil {
 			continue
@@ -153,6 +153,26 @@ func (p *Process) drain() (notes []string) {
 		}
 	}
 	return nil
+}
+
+// awaitWrites implements Spec.AwaitWrites. It waits for the streams, and returns how much of DrainWait it has used.
+// The time in which a Write blocks does not count.
+func (p *Process) awaitWrites() (used time.Duration) {
+	if !p.awaitsWrites {
+		return 0
+	}
+	for _, s := range p.streams {
+		for s != nil && !isClosed(s.done) && !isClosed(p.ending) && used < DrainWait {
+			select {
+			case <-s.done:
+			case <-time.After(pollMax):
+				if !s.writing.Load() {
+					used += pollMax
+				}
+			}
+		}
+	}
+	return used
 }
 
 // cut ends the streams that other processes still have open.

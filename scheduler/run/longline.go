@@ -3,8 +3,8 @@ package run
 import (
 	"bytes"
 	"runtime"
+	"slices"
 	"sync"
-	"unicode/utf8"
 	"weak"
 )
 
@@ -31,7 +31,7 @@ func (s *stream) takeLong(chunk []byte) []byte {
 	part, rest, terminated := bytes.Cut(chunk, newline)
 	length := len(s.pending) + len(part)
 	if s.spool != nil {
-		length += s.spool.taken
+		length += s.spool.taken()
 	}
 	if s.skipping || length <= longLine || s.max > 0 && s.max <= longLine {
 		return chunk
@@ -42,39 +42,44 @@ func (s *stream) takeLong(chunk []byte) []byte {
 		s.pending = nil
 	}
 	if s.max > 0 && length > s.max {
-		s.spool.add(part[:max(0, s.max-s.spool.taken)], false)
-		s.spool.partial = nil // a character that the limit has cut
-		s.endLong(true)
+		fitting := max(0, s.max-s.spool.taken())
+		s.spool.add(part[:fitting], false)
+		skipped := slices.Concat(s.spool.partial, chunk[fitting:]) // begins with a character that the limit has cut
+		s.spool.partial = nil
+		s.endLong(atLimit)
 		s.log.mu.Lock()
 		defer s.log.mu.Unlock()
 		s.skipRest()
-		return chunk
+		return skipped
 	}
 	s.spool.add(part, false)
 	if terminated {
-		s.endLong(true)
+		s.endLong(atNewline)
 	}
 	return rest
 }
 
 // endLong records and forwards the spooled line.
-func (s *stream) endLong(terminated bool) {
+func (s *stream) endLong(end lineEnd) {
 	defer s.closeSpool()
 	s.spool.add(nil, true)
 	retained, logged := s.retainedOfLong(), s.spool.ends(loggedEnd)
 	s.log.mu.Lock()
 	if s.retains() {
-		s.retained.addLong(retained, s.spool.size()-len(retained), terminated)
+		s.retained.addLong(retained, max(0, s.spool.size()-len(retained)), end != atEOF)
 		s.recordLong()
 		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt, Shortened: true})
 		s.log.signal()
 	}
 	forward := s.forwards()
 	s.log.mu.Unlock()
-	if !forward {
-		return
+	if forward {
+		s.forwardLong(end)
 	}
+}
 
+// forwardLong re-emits the spooled line.
+func (s *stream) forwardLong(end lineEnd) {
 	forwarding.Lock()
 	defer forwarding.Unlock()
 	size := len(s.prefix) + s.spool.size() + 1
@@ -87,7 +92,15 @@ func (s *stream) endLong(terminated bool) {
 	line[size-1] = '\n'
 	if err := s.spool.read(line[copy(line, s.prefix):size-1], 0); err != nil {
 		s.stopForwarding(err)
-	} else if !s.forward(line) {
+		return
+	}
+	if !s.verbatim {
+		line = validText(line)
+	}
+	if !s.emitsNewline(end) {
+		line = line[:len(line)-1]
+	}
+	if !s.forward(line) {
 		forwarding.buffer = weak.Pointer[[]byte]{}
 	}
 	runtime.KeepAlive(buffer)
@@ -101,7 +114,7 @@ func (s *stream) retainedOfLong() []byte {
 	if keepsWhole {
 		line := make([]byte, s.spool.size())
 		if s.spool.read(line, 0) == nil {
-			return line
+			return validText(line)
 		}
 	}
 	return []byte(s.spool.ends(retainedEnd))
@@ -112,7 +125,7 @@ func (s *stream) recordLong() {
 	if s.record == nil {
 		return
 	}
-	buffer := make([]byte, RecordedPiece+1) // the last byte shows whether a character begins there
+	buffer := make([]byte, RecordedPiece+1) // the last byte shows whether more follows
 	for at, partial := 0, true; partial; {
 		piece := buffer[:min(len(buffer), s.spool.size()-at)]
 		if s.spool.read(piece, at) != nil {
@@ -120,13 +133,9 @@ func (s *stream) recordLong() {
 		}
 		partial = len(piece) == len(buffer)
 		if partial {
-			end := RecordedPiece
-			for !utf8.RuneStart(piece[end]) {
-				end--
-			}
-			piece = piece[:end]
+			piece = wholeRunes(piece[:RecordedPiece])
 		}
-		s.record.Record(s.log.next, Batch{Stream: s.name, Text: piece, At: s.readAt}, partial)
+		s.record.Record(s.log.next, Batch{Stream: s.name, Text: validText(piece), At: s.readAt}, partial)
 		at += len(piece)
 	}
 }

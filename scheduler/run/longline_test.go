@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -43,7 +44,7 @@ func TestLongLines(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := Spec{StreamPrefix: "j:", MaxLineLength: c.limit, SaveLimit: c.saveLimit, TempDir: t.TempDir()}
-			s, log, forwarded := feedAll(spec, []byte(c.input), chunksOf(c.input))
+			s, log, forwarded := feedStream(spec, StderrName, []byte(c.input), chunksOf(c.input))
 			if forwarded != c.forwarded {
 				t.Errorf("forwarded %d bytes, want %d", len(forwarded), len(c.forwarded))
 			}
@@ -62,12 +63,56 @@ func TestLongLines(t *testing.T) {
 	}
 }
 
-// However a line is split, and whenever its file fails, the spool holds the same text.
+// recordedText is a Recorder that joins what it gets.
+type recordedText struct {
+	Recorder
+	strings.Builder
+}
+
+func (r *recordedText) Record(_ uint64, batch Batch, _ bool) { r.Write(batch.Text) }
+
+func TestLongLinesOfStandardOutputAreForwardedUnchanged(t *testing.T) {
+	// Each byte of the line could continue a character.
+	line := strings.Repeat("\x80", longLine+1)
+	for name, c := range map[string]struct {
+		limit int
+		input string
+	}{
+		"terminated":             {0, line + "\n"},
+		"unterminated":           {0, line},
+		"limit within a rune":    {len(line) + 1, line + "€" + line + "\n"},
+		"limit in the last line": {len(line), line + line},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var recorded recordedText
+			spec := Spec{MaxLineLength: c.limit, SaveLimit: 10, TempDir: t.TempDir(), Recorder: &recorded}
+			s, log, forwarded := feedAll(spec, []byte(c.input), chunksOf(c.input))
+			kept, _ := s.result()
+			if forwarded != c.input { // The texts are too long to print.
+				t.Errorf("forwarded %d bytes, want the unchanged input of %d bytes", len(forwarded), len(c.input))
+			}
+			assert.Equal(t, len(line), strings.Count(recorded.String(), "\ufffd"), "replaced bytes in the recorded line")
+			assert.True(t, utf8.ValidString(kept.Text), "the retained text should be UTF-8")
+			assert.True(t, utf8.ValidString(log.Last(1)[0].Text), "the logged line should be UTF-8")
+		})
+	}
+}
+
+func TestLongLineBecomesTextForReportsAndOnStandardError(t *testing.T) {
+	input := strings.Repeat("x", longLine) + "\xfc\n"
+	spec := Spec{SaveLimit: 10, SaveBytes: 2 * longLine, TempDir: t.TempDir()}
+	s, _, forwarded := feedStream(spec, StderrName, []byte(input), chunksOf(input))
+	kept, _ := s.result()
+	assert.Equal(t, "\ufffd\n", strings.TrimLeft(forwarded, "x"), "end of the forwarded line")
+	assert.Equal(t, "\ufffd\n", strings.TrimLeft(kept.Text, "x"), "end of the retained line")
+}
+
+// However a line is split, and whenever its file fails, the spool holds the same bytes.
 func TestSpool(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		input := []byte(strings.Join(rapid.SliceOf(rapid.SampledFrom([]string{"a", "€", "😀", "\xff", "\xf0\x9f", "\xe2", "\x82"})).Draw(t, "input"), ""))
-		want := validText(input)
+		want := input
 		s := newSpool(dir)
 		defer s.close()
 		for _, n := range rapid.SliceOf(rapid.IntRange(-1, 9)).Draw(t, "cuts") {

@@ -41,6 +41,7 @@ type Process struct {
 
 	unkillable   atomic.Bool       // see Unkillable
 	beforeSignal func(Termination) // from Spec
+	awaitsWrites bool              // see Spec.AwaitWrites
 
 	// The result of Lender.Lend; nil if the run has not borrowed a file.
 	borrowed *os.File
@@ -114,6 +115,7 @@ func newProcess(spec *Spec) *Process {
 		done:     make(chan struct{}),
 
 		beforeSignal: spec.BeforeSignal,
+		awaitsWrites: spec.AwaitWrites,
 	}
 }
 

@@ -327,7 +327,7 @@ func TestHelperIsForwardedAfterTheRun(t *testing.T) {
 	assert.Equal(t, "early\n", finish(t, p).Stdout.Text, "captured output")
 
 	require.NoError(t, os.WriteFile(filepath.Join(spec.Dir, "go"), nil, 0o600))
-	testutil.Await(t, "the masked line of the helper", func() bool { return out.String() == "early\nlate ***\n" })
+	testutil.Await(t, "the masked line of the helper", func() bool { return out.String() == "early\nlate ***" })
 	assert.Len(t, p.Log().Last(LogLines), 1, "lines in the log of the run")
 }
 

@@ -26,8 +26,10 @@ func unshared(w io.Writer) io.Writer {
 	return w
 }
 
-// forward writes whole lines to the output of the stream. It returns false if their buffer may still be in use.
+// forward writes lines to the output of the stream. It returns false if their buffer may still be in use.
 func (s *stream) forward(lines []byte) (free bool) {
+	s.writing.Store(true)
+	defer s.writing.Store(false)
 	out := s.out
 	write := func() error { return stdio.Write(unshared(out), lines) }
 	shared, ok := out.(*Shared)

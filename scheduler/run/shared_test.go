@@ -34,3 +34,28 @@ func TestBlockedOutputHoldsUpNoStream(t *testing.T) {
 		assert.Len(t, notes, 1, "notes")
 	})
 }
+
+func TestAwaitWritesWaitsForASlowReader(t *testing.T) {
+	for name, c := range map[string]struct {
+		release func(*Process, *io.PipeReader)
+		waited  time.Duration
+	}{
+		"the reader continues": {func(_ *Process, r *io.PipeReader) { r.Close() }, time.Hour + DrainWait},
+		"the run is cancelled": {func(p *Process, _ *io.PipeReader) { close(p.ending) }, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r, w := io.Pipe()
+				defer r.Close()
+				spec := Spec{Stdout: w, AwaitWrites: true}
+				p := newProcess(&spec)
+				p.streams[0] = newStream(&spec, 0, p)
+				go p.streams[0].take([]byte("row\n")) // The stream stays open, as with a background process.
+				time.AfterFunc(time.Hour, func() { c.release(p, r) })
+				begin := time.Now()
+				p.awaitWrites()
+				assert.WithinDuration(t, begin.Add(c.waited), time.Now(), pollMax, "end of the wait")
+			})
+		})
+	}
+}

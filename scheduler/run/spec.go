@@ -63,15 +63,21 @@ type Spec struct {
 
 	// Stdout and Stderr receive the re-emitted lines of captured streams. Without MaskUncaptured, any other stream goes
 	// directly to its writer if that is an *os.File or a Lender, and otherwise to /dev/null. If both are Lenders, they must be the
-	// same one. Each Write carries whole lines. Runs share these writers, so Write must be safe for concurrent use. nil
-	// re-emits nothing. A Write that blocks holds up this run's output, but never its end; see also Shared.
+	// same one. Runs share these writers, so Write must be safe for concurrent use. nil re-emits nothing.
+	//
+	// Stderr gets whole lines of valid UTF-8. Stdout gets the bytes as they were written, apart from Secrets and the
+	// prefix, so a Write can end within the last line or within a line that exceeds MaxLineLength.
 	Stdout, Stderr io.Writer
+	// AwaitWrites lets a Write that blocks delay the end of the run, unless the run is cancelled or has timed out.
+	// Otherwise such a Write only holds up the run's output; see also Shared.
+	AwaitWrites bool
 
 	// Logger gets warnings about truncated lines and pipes left open; it may be nil.
 	Logger hclog.Logger
 }
 
-// RecordedPiece is the size of the pieces in which a Recorder gets a line of more than 1 MiB, in bytes.
+// RecordedPiece is the size of the pieces in which a Recorder gets a line of more than 1 MiB, in bytes before
+// invalid UTF-8 is replaced.
 const RecordedPiece = 32 << 10
 
 // Recorder stores the whole output of a run.

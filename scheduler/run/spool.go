@@ -5,17 +5,16 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strings"
+	"unicode/utf8"
 )
 
-// spool holds one long line in a temporary file, as valid UTF-8. A line is forwarded only when it is
+// spool holds one long line in a temporary file. A line is forwarded only when it is
 // complete, so without the file every job could occupy MaxLineLength bytes of memory.
 type spool struct {
 	file    *os.File // nil if none could be created
 	stored  int      // bytes in the file
 	rest    []byte   // follows them; it grows only if the file cannot be written
 	err     error    // why it cannot
-	taken   int      // bytes before decoding
 	partial []byte   // the start of a rune that the next part may complete
 }
 
@@ -34,14 +33,12 @@ func newSpool(dir string) *spool {
 
 // add appends a part of the line; last says that it ends the line.
 func (s *spool) add(part []byte, last bool) {
-	s.taken += len(part)
 	if len(s.partial) > 0 {
 		part, s.partial = append(s.partial, part...), nil
 	}
 	if whole := wholeRunes(part); !last {
 		part, s.partial = whole, slices.Clone(part[len(whole):])
 	}
-	part = validText(part)
 	if s.err == nil {
 		var n int
 		n, s.err = s.file.Write(part)
@@ -50,8 +47,11 @@ func (s *spool) add(part []byte, last bool) {
 	s.rest = append(s.rest, part...)
 }
 
-// size returns the length of the decoded line in bytes.
+// size returns the number of bytes that can be read.
 func (s *spool) size() int { return s.stored + len(s.rest) }
+
+// taken returns the number of bytes that were added.
+func (s *spool) taken() int { return s.size() + len(s.partial) }
 
 // read fills b with the bytes of the line from an offset on.
 func (s *spool) read(b []byte, offset int) error {
@@ -64,17 +64,20 @@ func (s *spool) read(b []byte, offset int) error {
 	return err
 }
 
-// ends returns up to n bytes of each end of the line, with a note between them.
+// ends returns up to n bytes of each end of the line as valid UTF-8, with a note between them.
 func (s *spool) ends(n int) string {
-	b := make([]byte, n)
-	end := func(offset int) string {
+	end := func(offset int) []byte {
+		b := make([]byte, n)
 		if s.read(b, offset) != nil {
-			return "" // the note counts it
+			return nil // the note counts it
 		}
-		return strings.ToValidUTF8(string(b), "") // without the rune that was cut
+		return b
 	}
-	head, tail := end(0), end(s.size()-n)
-	return fmt.Sprintf("%s[... %d bytes left out ...]%s", head, s.size()-len(head)-len(tail), tail)
+	head, tail := wholeRunes(end(0)), end(s.size()-n)
+	for cut := 1; cut < utf8.UTFMax && len(tail) > 0 && !utf8.RuneStart(tail[0]); cut++ {
+		tail = tail[1:]
+	}
+	return fmt.Sprintf("%s[... %d bytes left out ...]%s", validText(head), s.size()-len(head)-len(tail), validText(tail))
 }
 
 func (s *spool) close() {

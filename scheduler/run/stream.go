@@ -49,8 +49,12 @@ type stream struct {
 	done   chan struct{} // closed at the end of the stream
 
 	captured bool // false: the lines are only masked and re-emitted
+	// verbatim is set for standard output, which may be data. Its bytes are re-emitted even if they are not UTF-8 or
+	// exceed max. Only the lines that are kept become text.
+	verbatim bool
 
 	handedOver atomic.Bool // the next agent continues the stream when the pump has ended
+	writing    atomic.Bool // a Write to out is in progress
 
 	// Only the pump uses these.
 	prefix   []byte // made with the first line
@@ -90,6 +94,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		secrets:  spec.Secrets,
 		record:   spec.Recorder,
 		captured: !spec.onlyMasks(tag),
+		verbatim: streamNames[tag] == StdoutName,
 	}
 }
 
@@ -119,7 +124,7 @@ func (s *stream) pump() {
 func (s *stream) rest() *stream {
 	_ = s.file.SetReadDeadline(time.Time{}) // The file has accepted the deadline of the cut.
 	return &stream{
-		name: s.name, job: s.job, format: s.format, max: s.max, out: s.out, logger: s.logger,
+		name: s.name, job: s.job, format: s.format, max: s.max, out: s.out, logger: s.logger, verbatim: s.verbatim,
 		tempDir: s.tempDir, secrets: s.secrets, log: newLog(), done: make(chan struct{}), file: relay(s.file),
 	}
 }
@@ -165,28 +170,31 @@ func (s *stream) feed(out, b []byte) []byte {
 			part = b[:end]
 		}
 		if !s.skipping && s.max > 0 && len(s.pending)+len(part) > s.max {
-			s.hold(part[:max(0, s.max-len(s.pending))])
-			out = s.lines(out, wholeRunes(s.pending), true)
-			s.skipRest()
+			fitting := max(0, s.max-len(s.pending))
+			s.hold(part[:fitting])
+			out = s.truncate(out)
+			b = b[fitting:]
+			continue
 		}
 		switch {
-		case end < 0:
-			if !s.skipping {
-				s.hold(part)
-			}
-			return out
+		case s.skipping && end < 0:
+			return s.appendSkipped(out, b)
 		case s.skipping:
+			out = s.appendSkipped(out, b[:end+1])
 			s.skipping = false
+		case end < 0:
+			s.hold(part)
+			return out
 		case len(s.pending) > 0:
 			s.hold(part)
-			out = s.lines(out, s.pending, true)
+			out = s.lines(out, s.pending, atNewline)
 			if cap(s.pending) > keepPending {
 				s.pending = nil
 			}
 			s.pending = s.pending[:0]
 		default:
 			end = s.endOfLines(b)
-			out = s.lines(out, b[:end], true)
+			out = s.lines(out, b[:end], atNewline)
 		}
 		b = b[end+1:]
 	}
@@ -215,12 +223,22 @@ func (s *stream) hold(part []byte) {
 	s.pending = append(s.pending, part...)
 }
 
-// lines records one or more complete lines, which text has without the last newline. log.mu is held.
-func (s *stream) lines(out, text []byte, terminated bool) []byte {
-	text = validText(text)
+// lineEnd says where a line ends.
+type lineEnd int
+
+const (
+	atNewline lineEnd = iota
+	atLimit           // The line is too long, and its rest is skipped.
+	atEOF
+)
+
+// lines records one or more lines, which raw has without the last newline, and appends to out what is to be re-emitted.
+// log.mu is held.
+func (s *stream) lines(out, raw []byte, end lineEnd) []byte {
+	text := validText(raw)
 	if s.retains() {
 		batch := Batch{Stream: s.name, Text: text, At: s.readAt}
-		s.retained.add(text, terminated)
+		s.retained.add(text, end != atEOF)
 		if s.record != nil {
 			s.record.Record(s.log.next, batch, false)
 		}
@@ -229,12 +247,41 @@ func (s *stream) lines(out, text []byte, terminated bool) []byte {
 	if !s.forwards() {
 		return out
 	}
-	// Always end the last line: the next one in the shared output may belong to another run.
-	if len(s.prefix) == 0 {
-		return append(append(out, text...), '\n')
+	if s.verbatim {
+		text = raw
 	}
-	for line := range bytes.SplitSeq(text, newline) {
-		out = append(append(append(out, s.prefix...), line...), '\n')
+	if len(s.prefix) == 0 {
+		out = append(append(out, text...), '\n')
+	} else {
+		for line := range bytes.SplitSeq(text, newline) {
+			out = append(append(append(out, s.prefix...), line...), '\n')
+		}
+	}
+	if !s.emitsNewline(end) {
+		out = out[:len(out)-1]
+	}
+	return out
+}
+
+// emitsNewline reports whether a re-emitted line ends with a newline. A stream with a prefix is a log, so its last line
+// is always ended: the next line in the shared output may belong to a different run.
+func (s *stream) emitsNewline(end lineEnd) bool {
+	return end == atNewline || !s.verbatim || end == atEOF && s.format != ""
+}
+
+// truncate ends the unfinished line, which has reached the limit. log.mu is held.
+func (s *stream) truncate(out []byte) []byte {
+	kept := wholeRunes(s.pending)
+	out = s.lines(out, kept, atLimit)
+	out = s.appendSkipped(out, s.pending[len(kept):])
+	s.skipRest()
+	return out
+}
+
+// appendSkipped appends bytes beyond the limit of a line to out, if the stream re-emits them. log.mu is held.
+func (s *stream) appendSkipped(out, skipped []byte) []byte {
+	if s.verbatim && s.forwards() {
+		return append(out, skipped...)
 	}
 	return out
 }
@@ -291,12 +338,15 @@ func (s *stream) finish() {
 		s.mask(nil, true)
 	}
 	if s.spool != nil {
-		s.endLong(false)
+		s.endLong(atEOF)
+	}
+	if s.skipping && s.emitsNewline(atEOF) {
+		s.takeMasked(newline)
 	}
 	if len(s.pending) > 0 {
 		out := emission.Get().(*[]byte)
 		s.log.mu.Lock()
-		*out = s.lines((*out)[:0], s.pending, false)
+		*out = s.lines((*out)[:0], s.pending, atEOF)
 		s.log.signal()
 		s.log.mu.Unlock()
 		s.pending = nil
@@ -312,7 +362,7 @@ func (s *stream) cut() {
 	}
 }
 
-// emit writes whole lines to the shared output and gives the buffer back. It may
+// emit writes lines to the shared output and gives the buffer back. It may
 // block and holds no lock.
 func (s *stream) emit(out *[]byte) {
 	if (len(*out) == 0 || s.forward(*out)) && cap(*out) <= keepEmission {
@@ -340,7 +390,11 @@ func (s *stream) result() (Stream, []string) {
 		if s.tooLong == 1 {
 			lines = "line"
 		}
-		notes = append(notes, fmt.Sprintf("%s: truncated %d %s longer than %d bytes", s.name, s.tooLong, lines, s.max))
+		note := fmt.Sprintf("%s: truncated %d %s longer than %d bytes", s.name, s.tooLong, lines, s.max)
+		if s.verbatim {
+			note += ", except in the forwarded output"
+		}
+		notes = append(notes, note)
 	}
 	if s.outErr != nil {
 		notes = append(notes, fmt.Sprintf("%s: forwarding stopped: %v", s.name, withoutPath(s.outErr)))

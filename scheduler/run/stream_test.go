@@ -9,16 +9,21 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
-// feedAll gives a stream its input in the pieces named by cuts.
+// feedAll gives standard output its input in the pieces named by cuts.
 func feedAll(spec Spec, input []byte, cuts []int) (s *stream, log *Log, emitted string) {
+	return feedStream(spec, StdoutName, input, cuts)
+}
+
+func feedStream(spec Spec, name string, input []byte, cuts []int) (s *stream, log *Log, emitted string) {
 	p := newProcess(&spec)
 	log = p.log
 	var out bytes.Buffer
-	spec.Stdout = &out
-	s = newStream(&spec, 0, p)
+	spec.Stdout, spec.Stderr = &out, &out
+	s = newStream(&spec, uint8(slices.Index(streamNames[:], name)), p)
 	for _, n := range cuts {
 		n = min(n, len(input))
 		s.take(input[:n])
@@ -42,13 +47,17 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 
 		spec := Spec{JobName: "j", StreamPrefix: "[{job_name} {stream_name}] ", SaveLimit: 1000, MaxLineLength: limit}
 		s, log, emitted := feedAll(spec, input, cuts)
+		_, _, emittedErrors := feedStream(spec, StderrName, input, cuts)
+		spec.PlainStdout = true
+		_, _, emittedPlain := feedAll(spec, input, cuts)
 
 		var lines []string
-		var text, out string
+		var text, out, errorOut string
 		tooLong := 0
 		for rest := input; len(rest) > 0; {
 			line, after, found := bytes.Cut(rest, []byte("\n"))
 			rest = after
+			out += "[j stdout] " + string(line) + "\n"
 			if len(line) > limit {
 				tooLong++
 				line, found = wholeRunes(line[:limit]), true
@@ -59,7 +68,7 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 			if found {
 				text += "\n"
 			}
-			out += "[j stdout] " + decoded + "\n"
+			errorOut += "[j stderr] " + decoded + "\n"
 		}
 		got, notes := s.result()
 		if got.Text != text || got.Discarded != 0 {
@@ -72,9 +81,9 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 		if !slices.Equal(live, lines) {
 			t.Fatalf("live %q, want %q", live, lines)
 		}
-		if emitted != out {
-			t.Fatalf("emitted %q, want %q", emitted, out)
-		}
+		require.Equal(t, out, emitted, "standard output with a prefix")
+		require.Equal(t, string(input), emittedPlain, "standard output without a prefix")
+		require.Equal(t, errorOut, emittedErrors, "standard error")
 		if s.tooLong != tooLong || (len(notes) > 0) != (tooLong > 0) {
 			t.Fatalf("%d lines too long, notes %q, want %d", s.tooLong, notes, tooLong)
 		}
@@ -96,11 +105,11 @@ func TestTooLongLines(t *testing.T) {
 	if n := strings.Count(warnings.String(), "maxLineLength"); n != 2 {
 		t.Errorf("%d warnings for 2 lines: %s", n, warnings.String())
 	}
-	if want := []string{"stdout: truncated 2 lines longer than 4 bytes"}; !slices.Equal(notes, want) {
+	if want := []string{"stdout: truncated 2 lines longer than 4 bytes, except in the forwarded output"}; !slices.Equal(notes, want) {
 		t.Errorf("notes %q, want %q", notes, want)
 	}
 	one, _, _ := feedAll(Spec{SaveLimit: 10, MaxLineLength: 4}, []byte("abcde\n"), nil)
-	if _, notes := one.result(); !slices.Equal(notes, []string{"stdout: truncated 1 line longer than 4 bytes"}) {
+	if _, notes := one.result(); !slices.Equal(notes, []string{"stdout: truncated 1 line longer than 4 bytes, except in the forwarded output"}) {
 		t.Errorf("notes %q", notes)
 	}
 	s, _, _ = feedAll(spec, []byte("ab€"), nil)
