@@ -18,16 +18,18 @@ const (
 	omittedLines = "…"
 )
 
-// ErrorLines returns the two ends of a run's error output, or of its standard output if it has printed no errors. Both
-// matter, because some languages print an exception before its stack trace and others after it. first is empty if last
-// is the whole output, and ends with "…" if lines are left out between the two.
+// ErrorLines returns the two ends of a run's error output. A run that has printed no errors and has exited by itself
+// is explained by its standard output instead. Both ends matter, because some languages print an exception before its
+// stack trace and others after it. first is empty if last is the whole output, and ends with "…" if lines are left out
+// between the two.
 func (h *DB) ErrorLines(job, id string) (first, last []string) {
 	output, _ := h.Output(job, id) // what cannot be read is left out
-	kept := errorLines(output)
+	record := h.retainedRun(job, id)
+	kept := record.errorLines(output)
 	split := max(0, len(kept)-quotedLines)
 	first, last = kept[:split:split], kept[split:]
-	if recorded := h.firstErrors(job, id); recorded != "" {
-		return append(strings.Split(recorded, "\n"), omittedLines), last
+	if record.FirstErrors != "" {
+		return append(strings.Split(record.FirstErrors, "\n"), omittedLines), last
 	}
 	if len(first) > quotedLines {
 		return append(first[:quotedLines], omittedLines), last
@@ -35,16 +37,39 @@ func (h *DB) ErrorLines(job, id string) (first, last []string) {
 	return first, last
 }
 
-// firstErrors returns Run.FirstErrors of a retained run.
-func (h *DB) firstErrors(job, id string) string {
+// retainedRun returns the record of a run, or the zero value if it is not retained.
+func (h *DB) retainedRun(job, id string) Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for _, runs := range [...][]*record[Run]{h.records.own.runs.of(job), h.records.others.runs.of(job)} {
 		if i := slices.IndexFunc(runs, func(k *record[Run]) bool { return k.value.ID == id }); i >= 0 {
-			return runs[i].value.FirstErrors
+			return runs[i].value
 		}
 	}
-	return ""
+	return Run{}
+}
+
+// A shell exits with one of these codes if a signal has ended its command.
+const minSignalCode, maxSignalCode = 128 + 1, 128 + 64
+
+// exitedByItself reports whether the run's command has chosen to end. Only then can its standard output explain a
+// failure. After a time limit or a signal, the last lines are whatever data the command was writing.
+func (r *Run) exitedByItself() bool {
+	if r.ExitCode == nil {
+		return false
+	}
+	code := *r.ExitCode
+	wasSignalled := code < 0 || code >= minSignalCode && code <= maxSignalCode
+	wasEndedByAgent := r.Code != "" && r.Code != NotReady
+	return !wasSignalled && !wasEndedByAgent && !r.OutOfMemory
+}
+
+// quotableStdout returns the standard output of the run's result if it can explain a failure, and "" otherwise.
+func (r *Run) quotableStdout(result run.Result) string {
+	if !r.exitedByItself() {
+		return ""
+	}
+	return result.Stdout.Text
 }
 
 // KeepFirstErrors sets FirstErrors if the error output of a result begins before the lines in Output.
@@ -56,9 +81,9 @@ func (r *Run) KeepFirstErrors(result run.Result) {
 	}
 	first := firstQuoted(result.Stderr.Text)
 	if len(first) == 0 {
-		first = firstQuoted(result.Stdout.Text)
+		first = firstQuoted(r.quotableStdout(result))
 	}
-	kept := errorLines(r.Output)
+	kept := r.errorLines(r.Output)
 	isKept := len(kept) >= len(first) && slices.Equal(kept[:len(first)], first)
 	if !isKept {
 		r.FirstErrors = strings.Join(first, "\n")
@@ -68,7 +93,7 @@ func (r *Run) KeepFirstErrors(result run.Result) {
 // KeepErrorLine sets ErrorLine. It reads the output that was kept for reports, because Output may lack the beginning of a
 // long stack trace.
 func (r *Run) KeepErrorLine(result run.Result) {
-	line := errortext.ExplanationOfStreams(searched(result.Stdout.Text), searched(result.Stderr.Text))
+	line := errortext.ExplanationOfStreams(searched(r.quotableStdout(result)), searched(result.Stderr.Text))
 	r.ErrorLine = strings.Clone(beginning(line)) // The record must not keep the whole output in memory.
 }
 
@@ -106,8 +131,9 @@ func firstQuoted(text string) (lines []string) {
 	return lines
 }
 
-// errorLines returns the non-blank lines of the standard error, or of the standard output if there are none.
-func errorLines(output []Line) []string {
+// errorLines returns the non-blank lines of the standard error, or else those of the standard output if the run has
+// exited by itself.
+func (r *Run) errorLines(output []Line) []string {
 	var stderr, stdout []string
 	for _, line := range output {
 		if line.Stream == run.StderrName {
@@ -116,7 +142,7 @@ func errorLines(output []Line) []string {
 			stdout = appendQuoted(stdout, line.Text)
 		}
 	}
-	if len(stderr) == 0 {
+	if len(stderr) == 0 && r.exitedByItself() {
 		return stdout
 	}
 	return stderr

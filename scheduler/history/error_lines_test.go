@@ -44,13 +44,47 @@ func TestErrorLines(t *testing.T) {
 		"errors after much else": {append(numbered(stdout, 200), numbered(stderr, 6)...), "e1", "e2 e3 e4 e5 e6"},
 		"one long line":          {[]Line{{Stream: stderr, Text: long}}, long[:quotedLength] + " … …", strings.Repeat("x", quotedLength) + " …"},
 	} {
-		record := Run{ID: "r", Job: "j", Outcome: Failure, Output: LastOutput(c.printed), Lines: new(uint64(len(c.printed)))}
+		record := Run{ID: "r", Job: "j", Outcome: Failure, ExitCode: new(1), Output: LastOutput(c.printed), Lines: new(uint64(len(c.printed)))}
 		record.KeepFirstErrors(run.Result{Stdout: textOf(c.printed, stdout), Stderr: textOf(c.printed, stderr)})
 		db := NewMemory()
 		require.NoError(t, db.AddRun(record))
 		first, last := db.ErrorLines("j", "r")
 		assert.Equal(t, c.first, strings.Join(first, " "), "%s: first lines", name)
 		assert.Equal(t, c.last, strings.Join(last, " "), "%s: last lines", name)
+	}
+}
+
+func TestStandardOutputIsQuotedOnlyAfterAnExitOfItsOwn(t *testing.T) {
+	rows := numbered(run.StdoutName, 2*OutputLines)
+	result := run.Result{Stdout: textOf(rows, run.StdoutName)}
+	for name, c := range map[string]struct {
+		record   Run
+		isQuoted bool
+	}{
+		"exit code":            {Run{ExitCode: new(1)}, true},
+		"exit code of git":     {Run{ExitCode: new(128)}, true},
+		"exit code of ssh":     {Run{ExitCode: new(255)}, true},
+		"last poll":            {Run{ExitCode: new(1), Code: NotReady}, true},
+		"time limit":           {Run{ExitCode: new(run.ExitTimeout)}, false},
+		"signal":               {Run{ExitCode: new(-9)}, false},
+		"signal below a shell": {Run{ExitCode: new(137)}, false},
+		"out of memory":        {Run{ExitCode: new(1), OutOfMemory: true}, false},
+		"stop of the agent":    {Run{ExitCode: new(1), Code: Shutdown}, false},
+		"unknown exit code":    {Run{}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := c.record
+			r.ID, r.Job, r.Outcome = "r", "j", Failure
+			r.Output, r.Lines = LastOutput(rows), new(uint64(len(rows)))
+			r.KeepFirstErrors(result)
+			r.KeepErrorLine(result)
+			db := NewMemory()
+			require.NoError(t, db.AddRun(r))
+			first, last := db.ErrorLines("j", "r")
+			assert.Equal(t, c.isQuoted, r.ErrorLine != "", "whether there is an error line")
+			assert.Equal(t, c.isQuoted, len(first) > 0, "whether the first lines are quoted")
+			assert.Equal(t, c.isQuoted, len(last) > 0, "whether the last lines are quoted")
+		})
 	}
 }
 
@@ -81,7 +115,7 @@ func TestKeepErrorLine(t *testing.T) {
 		"the end of much text": {stderr: strings.Repeat("row\n", 3*searchedLines) + "error: locked" + blanks, want: "error: locked"},
 		"no output":            {},
 	} {
-		r := Run{Output: c.output}
+		r := Run{ExitCode: new(1), Output: c.output}
 		r.KeepErrorLine(run.Result{Stdout: run.Stream{Text: c.stdout}, Stderr: run.Stream{Text: c.stderr}})
 		assert.Equal(t, c.want, r.ErrorLine, name)
 	}
