@@ -68,7 +68,7 @@ var mayImport = map[string][]string{
 	"agent/ownertoken":  {"internal/readfile", "internal/safefile"},
 	"agent/registry":    {"internal/safefile"},
 	"agent/boot":        {"internal/pki"},
-	"agent/notifier":    {"internal/jobset", "internal/lists", "agent/alarm", "agent/config", "agent/hostjobs", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "scheduler/output", "scheduler/report", "scheduler/run"},
+	"agent/notifier":    {"internal/jobset", "internal/lists", "internal/shell", "agent/alarm", "agent/config", "agent/hostjobs", "api", "core", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":    {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 func chainApproveCommand(c *command) action {
@@ -42,7 +43,7 @@ approves them. If they change meanwhile, it asks again.`)
 		}
 		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))
 		if rest := slices.DeleteFunc(job.Awaiting, func(i api.Instant) bool { return i.Equal(request.Firing.Time) }); len(rest) > 0 {
-			c.hintf("still waiting: %s; %s lists them", count(len(rest), "round"), shellJoin("yacron2", "chain", "show", c.job))
+			c.hintf("still waiting: %s; %s lists them", count(len(rest), "round"), shell.Command("chain show", c.job))
 		}
 		return nil
 	}

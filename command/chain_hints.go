@@ -42,11 +42,11 @@ func continuationHint(chain *api.Chain, job string) string {
 	i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == job })
 	hasStoppedHere := i >= 0 && !chain.Firing.IsZero() && needsRepeat(&chain.Steps[i])
 	if hasStoppedHere && canContinueAfter(chain, job) {
-		args := []string{"retry", job}
+		var options []string
 		for _, s := range stepsAfter(chain, job) {
-			args = append(args, "-from", s.Name)
+			options = append(options, "-from", s.Name)
 		}
-		return "after a success with the round's date and values, " + inRound(chain.Firing, args...) + " continues the stopped round"
+		return "after a success with the round's date and values, " + inRound(chain.Firing, "retry", job, options...) + " continues the stopped round"
 	}
 	isStep := i >= 0 && len(chain.Steps[i].After) > 0
 	if hasStoppedHere || isStep && !chain.Firing.IsZero() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 func chainRetryCommand(c *command) action {
@@ -156,11 +157,11 @@ func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 }
 
 // inRound returns the command line of a chain command for a round, or for the newest one if at is zero.
-func inRound(at api.Instant, args ...string) string {
+func inRound(at api.Instant, subcommand, job string, options ...string) string {
 	if !at.IsZero() {
-		args = append(args, "-at", at.UTC().Format(time.RFC3339))
+		options = append(options, "-at", at.UTC().Format(time.RFC3339))
 	}
-	return shellJoin(append([]string{"yacron2", "chain"}, args...)...)
+	return shell.Command("chain "+subcommand, job, options...)
 }
 
 // startingPoints returns the jobs named in from or, without names, the jobs that failed. It omits those that follow

@@ -114,5 +114,13 @@ func translate(args []string, env Env) ([]string, error) {
 	return out, nil
 }
 
+// optionWords returns the words of an option for a command line, or nothing if its value is "".
+func optionWords(name, value string) []string {
+	if value == "" {
+		return nil
+	}
+	return []string{name, value}
+}
+
 // shellJoin writes a command line so that it can be pasted.
 func shellJoin(args ...string) string { return shell.Join(args...) }

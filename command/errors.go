@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // The exit codes of commands.
@@ -94,7 +95,7 @@ func (c *command) explain(err error) *failure {
 	case unreachable != nil:
 		return c.explainUnreachable(unreachable)
 	case errors.Is(err, errNotEnded):
-		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shellJoin("yacron2", "why", c.job))
+		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shell.Command("why", c.job))
 	case errors.Is(err, api.ErrNotAgent):
 		return failf("%v", err).withHint("set -address or %s to a yacron2 agent", envAddress)
 	case response == nil:

@@ -133,11 +133,3 @@ func (c *command) confirm(done string, err error) error {
 	}
 	return err
 }
-
-// lineFor returns the line of a command, such as "pause", for the job in the arguments.
-func (c *command) lineFor(name string) string {
-	if strings.HasPrefix(c.job, "-") {
-		return shellJoin("yacron2", name, "--", c.job)
-	}
-	return shellJoin("yacron2", name, c.job)
-}

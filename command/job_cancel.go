@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // cancelWait is how long the command waits for the runs to end.
@@ -80,7 +81,7 @@ func (c *command) suggestLost(ctx context.Context, node string, err error) error
 	}
 	for _, found := range job.Health.Conditions {
 		if found.Code == api.CodeInterrupted && (node == "" || node == found.Node) {
-			return c.explain(err).withHint("if you are sure that the run on %s has ended, give it up: %s", found.Node, shellJoin("yacron2", "cancel", "-lost", c.job))
+			return c.explain(err).withHint("if you are sure that the run on %s has ended, give it up: %s", found.Node, shell.Command("cancel", c.job, "-lost"))
 		}
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // pauseTarget holds the options that select the jobs and nodes of a pause.
@@ -64,7 +65,7 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
 	cluster, _ := c.client.Cluster(ctx) // the job is paused in any case
 	job, _ := c.client.Job(ctx, c.job)
 	if cluster.Enabled && job.Host == "" {
-		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), c.lineFor("pause"))
+		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), shell.Command("pause", c.job))
 	}
 }
 
@@ -109,8 +110,7 @@ func (c *command) namesOneJob(ctx context.Context, text string) bool {
 	case !jobset.IsPattern(text):
 		return true
 	}
-	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: text}) // The next request reports an error.
-	return len(jobs) > 0
+	return c.isJob(ctx, text)
 }
 
 // matchText names the jobs of a pause.

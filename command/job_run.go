@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -168,7 +169,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		refusal := failf("%s did not start: %s", c.job, start.Reason)
 		return c.withOwnerHint(ctx, refusal)
 	case start.State == api.StartFailed:
-		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
+		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shell.Command("why", c.job))
 	case c.wait:
 		if start.State == api.StartWaiting {
 			c.hintf("%s", start.Reason)

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // placeholder stands for a value that the user must fill in. A shell rejects a line that ends with it.
@@ -13,6 +15,11 @@ const placeholder = "<value>"
 // result of setOptions.
 func (c *jobRun) commandLine(options, set []string) string {
 	args := slices.Concat([]string{"yacron2"}, strings.Fields(c.name), []string{c.job}, options)
+	var last []string // A name that looks like an option must follow all options.
+	if shell.LooksLikeOption(c.job) {
+		args = slices.Concat([]string{"yacron2"}, strings.Fields(c.name), options)
+		last = []string{"--", shellJoin(c.job)}
+	}
 	if c.wait {
 		args = append(args, "-wait")
 	}
@@ -25,7 +32,7 @@ func (c *jobRun) commandLine(options, set []string) string {
 	if c.hasToken {
 		words = append(words, "-token "+placeholder)
 	}
-	return strings.Join(words, " ")
+	return strings.Join(append(words, last...), " ")
 }
 
 // setOptions returns -set options, quoted for a shell. The names in hidden and the values that cannot be printed get a

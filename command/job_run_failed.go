@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // undoneFirings returns the Unix times of the firings in a period whose work is not done. Of the firings that a repair would
@@ -39,5 +40,5 @@ func (c *jobRun) adviseRepair(failed []time.Time) error {
 
 // repairLine returns the command that repairs the job's firings in a period.
 func (c *jobRun) repairLine(first, last time.Time) string {
-	return shellJoin("yacron2", "repair", c.job, "-from", first.UTC().Format(time.RFC3339), "-to", last.UTC().Format(time.RFC3339))
+	return shell.Command("repair", c.job, "-from", first.UTC().Format(time.RFC3339), "-to", last.UTC().Format(time.RFC3339))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // owner returns the one node that would run a firing of a shared job now. It returns "" if there is no such node, or if the
@@ -32,12 +33,12 @@ func (c *command) ownerIn(ctx context.Context, cluster *api.Cluster) string {
 
 // withOwnerHint adds the command that starts the job on its owner to the refusal of a node, if that command would help.
 func (c *jobRun) withOwnerHint(ctx context.Context, refusal *failure) *failure {
-	line := shellJoin("yacron2", "run", c.job, "-node", api.OwnerNode)
+	line := shell.Command("run", c.job, "-node", api.OwnerNode)
 	switch owner := c.owner(ctx); {
 	case c.node == api.OwnerNode, owner != "" && owner == c.node:
 		return refusal
 	case owner != "":
-		line = c.lineFor("run")
+		line = shell.Command("run", c.job)
 	}
 	return refusal.withHint("%s starts the job on the node where it is scheduled to run", line+textIf(len(c.set) > 0, " with the same -set options"))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -254,7 +255,7 @@ func (c *jobRun) reportRoll(cluster *api.Cluster, hosts []rolledHost, interrupte
 	switch {
 	case interrupted:
 		for _, node := range byResult[rollRunning] {
-			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "cancel", c.job, "-node", node))
+			c.hintf("the run continues: %s ends it", shell.Command("cancel", c.job, "-node", node))
 		}
 		if len(untried) > 0 {
 			c.hintf("%s", c.continuation(cluster, untried))

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -15,6 +14,7 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 	if err := c.checkOptions(); err != nil {
 		return err
 	}
+	c.selection = c.selection.PreferNames(func(name string) bool { return c.isJob(ctx, name) })
 	if c.namesOneJob() {
 		c.job = c.selection.Patterns[0]
 		return c.execute(ctx)
@@ -23,7 +23,7 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(names) > 1 && !c.namesEachJob() && !c.autoApprove {
+	if len(names) > 1 && !c.selection.HasOnlyNames() && !c.autoApprove {
 		for _, name := range names {
 			c.notef("  %s", name)
 		}
@@ -58,12 +58,9 @@ func (c *jobRun) checkOptions() error {
 	return nil
 }
 
-// namesEachJob reports whether the selection has neither patterns nor labels.
-func (c *jobRun) namesEachJob() bool {
-	return len(c.selection.Labels) == 0 && !slices.ContainsFunc(c.selection.Patterns, jobset.IsPattern)
+func (c *jobRun) namesOneJob() bool {
+	return c.selection.HasOnlyNames() && len(c.selection.Patterns) == 1
 }
-
-func (c *jobRun) namesOneJob() bool { return c.namesEachJob() && len(c.selection.Patterns) == 1 }
 
 // selectedNames returns the names of the selected jobs of all hosts. A misspelled name is an error, so that none of the jobs
 // is started.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // This file finds the run of a start whose answer was lost. The start is never sent again, because the job may be running.
@@ -58,12 +59,9 @@ func (c *jobRun) startNow(ctx context.Context, node string, reachable bool) (sta
 	if start, ok := c.findStart(ctx, search); ok {
 		return start, nil
 	}
-	history := []string{"yacron2", "job", "history", c.job}
-	if node != "" {
-		history = append(history, "-node", node)
-	}
+	history := shell.Command("job history", c.job, optionWords("-node", node)...)
 	return start, fmt.Errorf("%w on %s, so the result is unknown (%s shows the runs): %s",
-		errStartUnknown, place, shellJoin(history...), c.explain(err).text)
+		errStartUnknown, place, history, c.explain(err).text)
 }
 
 // startSearch holds what is known about a start before its request is sent.

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // exitInterrupted is what shells report for a command that Ctrl-C has ended.
@@ -55,7 +56,7 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(answer))
 	for _, run := range runs {
 		if !yes {
-			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "cancel", name, "-node", run.Node))
+			c.hintf("the run continues: %s ends it", shell.Command("cancel", name, "-node", run.Node))
 		} else if done, err := c.client.CancelOn(ctx, c.job, run.Node); err != nil {
 			c.report(err)
 		} else if done.State == api.StartFailed {

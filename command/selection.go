@@ -117,6 +117,12 @@ func (c *command) targetPatterns() []string {
 	return c.selection.Patterns
 }
 
+// isJob reports whether any host has a job with exactly this name.
+func (c *command) isJob(ctx context.Context, name string) bool {
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}) // The next request reports an error.
+	return len(jobs) > 0
+}
+
 // checkNames returns an error for the first name that no job of any host has. It skips patterns.
 func (c *command) checkNames(ctx context.Context, patterns []string) error {
 	for _, name := range slices.DeleteFunc(slices.Clone(patterns), jobset.IsPattern) {

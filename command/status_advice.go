@@ -3,6 +3,8 @@ package command
 import (
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // listedRepairs is how many jobs get a repair command of their own. More jobs share one command.
@@ -43,17 +45,13 @@ func (c *command) printRepairs(s *overall) {
 
 // repairAllCommand returns the command that repairs all open problems of the selected jobs.
 func (c *command) repairAllCommand() string {
-	words := append([]string{"yacron2", "repair"}, c.selection.Patterns...)
+	var options []string
 	for _, label := range c.selecting.labels {
-		words = append(words, "-label", label)
+		options = append(options, "-label", label)
 	}
-	return shellJoin(words...)
+	return shell.CommandWith("repair", c.selection.Patterns, options...)
 }
 
 func (n statusItem) whyCommand() string {
-	words := []string{"yacron2", "why", n.Job}
-	if n.Host != "" {
-		words = append(words, "-node", n.Host)
-	}
-	return shellJoin(words...)
+	return shell.Command("why", n.Job, optionWords("-node", n.Host)...)
 }

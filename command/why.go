@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -218,17 +219,18 @@ func standingText(standing string) string { return strings.ReplaceAll(standing, 
 
 // logsCommand returns the command that prints the output of a failing job, or "" if the job is not failing.
 func logsCommand(why *api.Why) string {
-	logs := "yacron2 job logs " + shellJoin(why.Name)
 	failing := why.Health.Condition(api.ConditionFailing)
 	switch {
 	case failing == nil:
 		return ""
+	case why.OnNode == "" && failing.RunID != "":
+		return shell.Command("job logs", why.Name, "-run", failing.RunID)
 	case why.OnNode == "":
-		return logs + cmp.Or(prefixed(" -run ", failing.RunID), prefixed(" -node ", why.Host))
+		return shell.Command("job logs", why.Name, optionWords("-node", why.Host)...)
 	case len(why.Runs) == 0 || why.Runs[len(why.Runs)-1].Outcome == api.OutcomeSuccess: // It fails on other nodes.
 		return ""
 	}
-	return logs + " -run " + why.Runs[len(why.Runs)-1].ID
+	return shell.Command("job logs", why.Name, "-run", why.Runs[len(why.Runs)-1].ID)
 }
 
 func lacksRecordsText(from api.Instant) string {

@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
@@ -69,16 +68,7 @@ func lineOf(r *api.Remedy) string {
 		command = api.RemedyRepair
 		options = append(options, "-dismiss", "-note", "not needed")
 	}
-	return commandLine(command, r.Job, options...)
-}
-
-// commandLine returns a command line with one argument. An argument that looks like an option is placed after "--".
-func commandLine(command, argument string, options ...string) string {
-	words := slices.Concat([]string{argument}, options)
-	if strings.HasPrefix(argument, "-") {
-		words = slices.Concat(options, []string{"--", argument})
-	}
-	return "yacron2 " + command + " " + shell.Join(words...)
+	return shell.Command(command, r.Job, options...)
 }
 
 // startHost returns a host for a manual start, or "" if every node accepts one.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -84,7 +85,7 @@ func FailingHostTroubles(jobsByHost map[string][]string) (troubles []Problem) {
 		p.Jobs = jobs
 		p.Grace = 0
 		p.Repair = "The cause can be that node, or input that arrives only after the first attempt. Before you drain the node, read the errors: " +
-			commandLine("job logs", jobs[0], "-failed")
+			shell.Command("job logs", jobs[0], "-failed")
 		troubles = append(troubles, p)
 	}
 	return troubles

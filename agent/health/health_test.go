@@ -126,7 +126,7 @@ func TestJudge(t *testing.T) {
 }
 
 func TestNamesStayArguments(t *testing.T) {
-	assert.Equal(t, "yacron2 run -node c -- '-a; b'", commandLine("run", "-a; b", "-node", "c"), "command line")
+	assert.Equal(t, "yacron2 run -node c -- '-a; b'", lineOf(&api.Remedy{Action: api.RemedyRun, Job: "-a; b", Node: "c"}), "command line")
 }
 
 func TestDisputeAmong(t *testing.T) {

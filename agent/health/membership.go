@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // Membership determines which command takes a lost node out of the cluster, and where the command works. The zero
@@ -49,9 +50,9 @@ func (m Membership) ifGone(node string) (advice, command string) {
 	case m.MajorityLost():
 		return "Only if the missing voters (" + list(m.Missing) + ") are gone for good, and not just cut off" + where, "yacron2 cluster recover"
 	case slices.Contains(m.Missing, node) && len(m.Present)+len(m.Missing) == 3:
-		return gone + " (the cluster then tolerates no failure until a third node joins)" + where, commandLine("cluster remove", node, "-force")
+		return gone + " (the cluster then tolerates no failure until a third node joins)" + where, shell.Command("cluster remove", node, "-force")
 	}
-	return gone + where, commandLine("cluster remove", node)
+	return gone + where, shell.Command("cluster remove", node)
 }
 
 // ExplainLostMajority completes the problem of a missing quorum. It adds the missing voters, the

@@ -88,7 +88,7 @@ func PauseText(p *api.Pause) string {
 // ResumeJob is Resume for a job that may belong to one host.
 func ResumeJob(job *api.Job, p *api.Pause) string {
 	if job.Host != "" && !p.Everywhere {
-		return commandLine("resume", job.Name, "-node", job.Host)
+		return shell.Command("resume", job.Name, "-node", job.Host)
 	}
 	return Resume(job.Name, p)
 }
@@ -102,5 +102,5 @@ func Resume(job string, p *api.Pause) string {
 	case p.Match != "":
 		return "yacron2 resume -match " + shell.Join(append([]string{p.Match}, labels...)...)
 	}
-	return commandLine("resume", job)
+	return shell.Command("resume", job)
 }

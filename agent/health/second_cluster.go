@@ -1,6 +1,10 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/internal/shell"
+)
 
 // CodeSecondCluster means that an agent of a different cluster answers at the address of a member.
 const CodeSecondCluster = "second-cluster"
@@ -18,5 +22,5 @@ func SecondCluster(member, address string) Problem {
 // SecondClusterRepair says how a member that has created a second cluster returns to the original cluster.
 func SecondClusterRepair(member string) string {
 	return "if " + member + " was reinstalled, stop its agent, empty its dataDir, delete its cluster.yaml, apply.yaml and signers, " +
-		"and join it again with a token from a voter of the original cluster: " + commandLine("cluster invite", member, "-replace")
+		"and join it again with a token from a voter of the original cluster: " + shell.Command("cluster invite", member, "-replace")
 }

@@ -129,7 +129,7 @@ func receiverName(u api.Undelivered) string {
 func undeliveredText(u api.Undelivered, node string) string {
 	// Without -node, the test would come from the node that has taken over.
 	retest := func(job ...string) string {
-		return "After a fix, on " + node + ", run `yacron2 report test " + shell.Join(append(job, "-node", node)...) + "`."
+		return "After a fix, on " + node + ", run `" + shell.CommandWith("report test", job, "-node", node) + "`."
 	}
 	loss := fmt.Sprintf("was not delivered by %s at %s: %s.", receiverName(u), instantText(u.At), u.Error)
 	if u.Hook == "onProblem" {

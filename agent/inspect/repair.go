@@ -57,6 +57,7 @@ func (in *Inspector) RepairPlan(ctx context.Context, q RepairQuery) (api.RepairP
 		return api.RepairPlan{}, err
 	}
 	r := &repairInquiry{snapshot: in.clusterSnapshot(ctx), RepairQuery: q, coverage: coverage}
+	r.Selection = q.Selection.PreferNames(r.isJob)
 	r.isCaughtUp = r.runs.alone || !coverage.CatchingUp && in.cfg.Dispatcher.HasCaughtUp()
 
 	// The states are read before the records, so that a run which ends meanwhile is in one of them.
@@ -87,6 +88,15 @@ func (r *repairInquiry) plan() api.RepairPlan {
 	options := repair.Options{Lost: r.Lost, Paused: r.Paused, Latest: r.Latest, OnlyProblems: r.Period == nil, Chains: len(r.chains)}
 	lists.OnAllCores(r.chains, func(i int, c plannedChain) { plans[i] = repair.Plan(c.Chain, options) })
 	return repair.Combine(plans)
+}
+
+// isJob reports whether any host has a job with this name that the user may see.
+func (r *repairInquiry) isJob(name string) bool {
+	exists := slices.ContainsFunc(r.local.Config().Jobs, func(job *jobspec.Job) bool { return job.Name == name })
+	for _, names := range r.hostJobs() {
+		exists = exists || slices.Contains(names, name)
+	}
+	return exists && r.Sees(name)
 }
 
 func (r *repairInquiry) isSelected(job *jobspec.Job) bool {

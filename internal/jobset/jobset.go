@@ -13,6 +13,8 @@ type Selection struct {
 	Patterns []string
 	// Labels narrow the set: a job must have all of them.
 	Labels map[string]string
+
+	names []string // the Patterns that are names although they contain *; see PreferNames
 }
 
 // Parse returns the selection for names or patterns, and for labels of the form KEY=VALUE.
@@ -26,7 +28,25 @@ func (s Selection) IsAll() bool { return len(s.Patterns)+len(s.Labels) == 0 }
 
 // Matches reports whether the set contains the job with this name and these labels.
 func (s Selection) Matches(name string, labels map[string]string) bool {
-	return (len(s.Patterns) == 0 || MatchAny(s.Patterns, name)) && HasLabels(labels, s.Labels)
+	matches := func(pattern string) bool {
+		return pattern == name || Match(pattern, name) && !slices.Contains(s.names, pattern)
+	}
+	return (len(s.Patterns) == 0 || slices.ContainsFunc(s.Patterns, matches)) && HasLabels(labels, s.Labels)
+}
+
+// PreferNames returns a selection in which a pattern that is also the name of a job selects only that job. Otherwise
+// nothing could start a job with * in its name alone. A selection with labels is returned unchanged.
+func (s Selection) PreferNames(isJob func(name string) bool) Selection {
+	if len(s.Labels) == 0 {
+		s.names = slices.DeleteFunc(slices.Clone(s.Patterns), func(text string) bool { return !IsPattern(text) || !isJob(text) })
+	}
+	return s
+}
+
+// HasOnlyNames reports whether the selection has neither patterns nor labels.
+func (s Selection) HasOnlyNames() bool {
+	isPattern := func(text string) bool { return IsPattern(text) && !slices.Contains(s.names, text) }
+	return len(s.Labels) == 0 && !slices.ContainsFunc(s.Patterns, isPattern)
 }
 
 // IsPattern reports whether text can match more than one name.

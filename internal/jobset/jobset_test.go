@@ -115,3 +115,19 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestPreferNames(t *testing.T) {
+	isJob := func(name string) bool { return name == "rep*" }
+	named := Selection{Patterns: []string{"rep*"}}.PreferNames(isJob)
+	assert.True(t, named.Matches("rep*", nil), "the job of that name should be selected")
+	assert.False(t, named.Matches("report", nil), "no other job should be selected")
+	assert.True(t, named.HasOnlyNames(), "the name should not count as a pattern")
+
+	pattern := Selection{Patterns: []string{"re*"}}.PreferNames(isJob)
+	assert.True(t, pattern.Matches("report", nil), "a pattern that is no name should still match")
+	assert.False(t, pattern.HasOnlyNames(), "it should count as a pattern")
+
+	labels := map[string]string{"team": "data"}
+	labelled := Selection{Patterns: []string{"rep*"}, Labels: labels}.PreferNames(isJob)
+	assert.True(t, labelled.Matches("report", labels), "with a label, the text should be a pattern")
+}
