@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
+	"encoding/json"
 	"errors"
 	"io"
 	"log"
@@ -24,8 +25,9 @@ Serves the dashboard on a free port of this machine until Ctrl-C, and prints its
 link. The page talks to the agent that the other commands would reach, so that
 agent needs no TCP port.
 
-The link contains a random secret, and every request without it is refused. Anyone
-who has the link and can reach the port has the same access as this command.
+The link contains a random secret, and no request without it reaches the agent.
+Anyone who has the link and can reach the port has the same access as this
+command. The links that you copy from the page do not contain the secret.
 
 Exit codes: 0 stopped by a signal, 1 the agent cannot be reached or the address is
 not available, 2 invalid usage.`)
@@ -50,7 +52,7 @@ not available, 2 invalid usage.`)
 // serveDashboard prints the link, and serves the dashboard until ctx ends.
 func (c *command) serveDashboard(ctx context.Context, listener net.Listener) error {
 	secret := rand.Text()
-	server := &http.Server{Handler: withSecret(secret, dashboardHandler(c.client)), ReadHeaderTimeout: 10 * time.Second}
+	server := &http.Server{Handler: withPage(withSecret(secret, agentProxy(c.client))), ReadHeaderTimeout: 10 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() }) // Shutdown would wait for the event streams.
 
 	host, port, _ := net.SplitHostPort(listener.Addr().String())
@@ -65,43 +67,57 @@ func (c *command) serveDashboard(ctx context.Context, listener net.Listener) err
 	return nil
 }
 
-// withSecret passes on the requests whose path begins with the secret, and removes it. The page uses only relative
-// addresses, so each of its requests has the secret. A cookie would not do, because browsers send it to every port of a host.
-func withSecret(secret string, next http.Handler) http.Handler {
-	next = http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+secret, next))
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		first, _, hasSlash := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
-		switch {
-		case subtle.ConstantTimeCompare([]byte(first), []byte(secret)) != 1:
-			http.Error(w, "open the link that yacron2 dashboard has printed", http.StatusForbidden)
-		case !hasSlash:
-			http.Redirect(w, r, "/"+secret+"/", http.StatusFound)
-		default:
-			next.ServeHTTP(w, r)
-		}
-	})
-}
+// secretHeader carries the secret in the requests of the page. A cookie would not do, because browsers send it to every
+// port of a host.
+const secretHeader = "Yacron2-Dashboard-Secret" //nolint:gosec // the name of a header
 
-// dashboardHandler serves the files of the page, and forwards all other requests to the agent.
-func dashboardHandler(agent *api.Client) http.Handler {
-	proxy := &httputil.ReverseProxy{
-		Transport: agent,
-		Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.Header.Del("Origin") // withSecret has checked it, and the agent has a different origin.
-			r.Out.Header.Del("Cookie") // These belong to other programs on this host.
-		},
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			http.Error(w, "the agent is not responding: "+err.Error(), http.StatusBadGateway)
-		},
-		ErrorLog: log.New(io.Discard, "", 0), // The page reports a stream that breaks.
-	}
+// withPage serves the files of the page, which contain no data, and passes on all other requests.
+func withPage(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		file := strings.TrimPrefix(r.URL.Path, "/ui/")
 		if r.URL.Path == "/" {
 			file = ui.Index
 		}
 		if !ui.Serve(w, r, file, func(http.Header) {}) {
-			proxy.ServeHTTP(w, r)
+			next.ServeHTTP(w, r)
 		}
 	})
+}
+
+// withSecret passes on the requests that have the secret in secretHeader or at the beginning of their path. The printed
+// link itself leads to the page, which takes the secret out of its address. No link that a user copies can then contain it.
+func withSecret(secret string, next http.Handler) http.Handler {
+	next = http.NewCrossOriginProtection().Handler(next)
+	isSecret := func(text string) bool { return subtle.ConstantTimeCompare([]byte(text), []byte(secret)) == 1 }
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		first, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+		switch {
+		case isSecret(r.Header.Get(secretHeader)):
+			next.ServeHTTP(w, r)
+		case !isSecret(first):
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(http.StatusForbidden)
+			_ = json.NewEncoder(w).Encode(api.ErrorBody{Error: "open the link that yacron2 dashboard has printed", Code: api.CodeLocalOnly})
+		case rest == "":
+			http.Redirect(w, r, "/?secret="+secret, http.StatusFound)
+		default:
+			http.StripPrefix("/"+secret, next).ServeHTTP(w, r)
+		}
+	})
+}
+
+// agentProxy forwards requests to the agent.
+func agentProxy(agent *api.Client) http.Handler {
+	return &httputil.ReverseProxy{
+		Transport: agent,
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.Header.Del("Origin") // withSecret has checked it, and the agent has a different origin.
+			r.Out.Header.Del("Cookie") // These belong to other programs on this host.
+			r.Out.Header.Del(secretHeader)
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			http.Error(w, "the agent is not responding: "+err.Error(), http.StatusBadGateway)
+		},
+		ErrorLog: log.New(io.Discard, "", 0), // The page reports a stream that breaks.
+	}
 }

@@ -41,6 +41,7 @@ func TestDashboard(t *testing.T) {
 	link := strings.TrimSpace(out)
 	require.Regexp(t, `^http://127\.0\.0\.1:\d+/\w{26}/$`, link, "link")
 	origin := link[:len(link)-28]
+	secret := strings.Trim(link[len(origin):], "/")
 
 	for name, test := range map[string]struct {
 		method, url string
@@ -50,11 +51,14 @@ func TestDashboard(t *testing.T) {
 	}{
 		"page":                  {"GET", link, nil, http.StatusOK, "<title>yacron2"},
 		"without its slash":     {"GET", strings.TrimSuffix(link, "/"), nil, http.StatusOK, "<title>yacron2"},
-		"file":                  {"GET", link + "ui/icon.svg", nil, http.StatusOK, "<svg"},
+		"file":                  {"GET", origin + "/ui/icon.svg", nil, http.StatusOK, "<svg"},
 		"job":                   {"GET", link + "jobs/a%2Fb", nil, http.StatusOK, "a/b"},
 		"change":                {"POST", link + "reload", []string{"Origin", origin}, http.StatusOK, ""},
 		"change by other site":  {"POST", link + "reload", []string{"Origin", "http://other.example"}, http.StatusForbidden, ""},
-		"page without a secret": {"GET", origin + "/", nil, http.StatusForbidden, "open the link"},
+		"page without a secret": {"GET", origin + "/", nil, http.StatusOK, "<title>yacron2"},
+		"secret in the header":  {"GET", origin + "/jobs/a%2Fb", []string{secretHeader, secret}, http.StatusOK, "a/b"},
+		"wrong header":          {"GET", origin + "/jobs", []string{secretHeader, strings.Repeat("A", 26)}, http.StatusForbidden, "open the link"},
+		"unknown file":          {"GET", origin + "/ui/../jobs", nil, http.StatusForbidden, "open the link"},
 		"API without a secret":  {"GET", origin + "/jobs", nil, http.StatusForbidden, "open the link"},
 		"wrong secret":          {"GET", origin + "/" + strings.Repeat("A", 26) + "/jobs", nil, http.StatusForbidden, "open the link"},
 	} {
@@ -69,16 +73,16 @@ func TestDashboard(t *testing.T) {
 
 func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
 	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.WriteString(w, r.URL.RequestURI()+" "+r.Header.Get("Authorization")+r.Header.Get("Cookie"))
+		_, _ = io.WriteString(w, r.URL.RequestURI()+" "+r.Header.Get("Authorization")+r.Header.Get("Cookie")+r.Header.Get(secretHeader))
 	}))
 	defer agent.Close()
 	client, err := api.NewClient(api.ClientConfig{Address: agent.URL + "/prefix", Token: "own"})
 	require.NoError(t, err)
 	defer client.Close()
-	dashboard := httptest.NewServer(dashboardHandler(client))
+	dashboard := httptest.NewServer(agentProxy(client))
 	defer dashboard.Close()
 
-	_, got := browse(t, "GET", dashboard.URL+"/jobs?brief=1", "Cookie", "a=b")
+	_, got := browse(t, "GET", dashboard.URL+"/jobs?brief=1", "Cookie", "a=b", secretHeader, "secret")
 	assert.Equal(t, "/prefix/jobs?brief=1 Bearer own", got, "request without a token")
 	_, got = browse(t, "GET", dashboard.URL+"/jobs", "Authorization", "Bearer entered")
 	assert.Equal(t, "/prefix/jobs Bearer entered", got, "request with a token")

@@ -2,11 +2,8 @@ package uitest
 
 import (
 	"fmt"
-	"os/exec"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/browser"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
@@ -52,19 +49,4 @@ func measureVisits(b *testing.B, link string, goal time.Duration) {
 	}
 	testcluster.Report(b, times, goal)
 	b.ReportMetric(definition.Seconds()*1000/float64(b.N), "ms-to-definition")
-}
-
-// dashboardLink runs yacron2 dashboard until the end of the benchmark, and returns the link that it prints.
-func dashboardLink(b *testing.B, n *testcluster.Node) (link string) {
-	cmd := exec.Command(testcluster.Binary(b), "dashboard", "-address", n.API())
-	stdout, err := cmd.StdoutPipe()
-	require.NoError(b, err)
-	require.NoError(b, cmd.Start())
-	b.Cleanup(func() { // This runs after the pages have closed, unlike the end of the context.
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	_, err = fmt.Fscan(stdout, &link)
-	require.NoError(b, err)
-	return link
 }

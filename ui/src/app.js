@@ -16,6 +16,7 @@ import { openHelp } from './shell/shortcuts-dialog.js';
 import { JobList } from './job-list/job-list.js';
 import { JobPage, partNamed } from './job-page/job-page.js';
 import { startKeys } from './shell/shortcuts.js';
+import { takeDashboardSecret } from './api/dashboard-secret.js';
 import { openLinkedView, reloadView } from './routing/deep-links.js';
 import { startNotices } from './shell/desktop-notifications.js';
 import { pref, setPref } from './state/preferences.js';
@@ -43,6 +44,7 @@ let view = '';
 // The fragment to return to when an overlay closes, and the scroll position of the job list.
 let [below, scrolled] = ['', 0];
 
+takeDashboardSecret();
 openLinkedView();
 startTheme();
 

@@ -2,6 +2,7 @@
 // fetch, since EventSource can't send a token.
 
 /** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RepairWork, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+import { dashboardSecret } from './dashboard-secret.js';
 import { allQualified, nameOn, presentName, qualified, split } from './qualified-names.js';
 import { labelPairs } from '../lib/name-patterns.js';
 import { period as between } from '../lib/periods.js';
@@ -119,6 +120,9 @@ async function request(path, init, expected) {
   if (sent) {
     // A header takes one byte per character, and the agent compares the token in UTF-8.
     headers.set('Authorization', `Bearer ${String.fromCharCode(...new TextEncoder().encode(sent))}`);
+  }
+  if (dashboardSecret()) {
+    headers.set('Yacron2-Dashboard-Secret', dashboardSecret());
   }
   let response;
   try {

@@ -482,7 +482,8 @@ function about(job, isScript = false) {
   }
   if (remote) {
     const reason = `A host does not share its commands, which may contain secrets. To see the command, run this on ${host}: `;
-    const show = h('code', {}, isolated(`yacron2 job show ${format.shellWord(split(name).name)}`));
+    const argument = `${name.startsWith('-') ? '-- ' : ''}${format.shellWord(split(name).name)}`;
+    const show = h('code', {}, isolated(`yacron2 job show ${argument}`));
     rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
   } else if (command) {
     rows.push(h('dt', {}, isScript ? 'Script' : 'Command'), h('dd', {}, commandBlock(command.trim())));

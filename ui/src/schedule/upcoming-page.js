@@ -2,6 +2,7 @@
 
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
+import { dashboardSecret } from '../api/dashboard-secret.js';
 import { jobAddress } from '../routing/fragments.js';
 import { button, download, h, isolated, redraw, tableHead, warning } from '../lib/dom.js';
 import { countDown } from './firing-list.js';
@@ -32,7 +33,7 @@ async function load() {
   return week;
 }
 
-/** A plain link could not send the token. */
+/** A plain link could not send the token or the secret. */
 const downloadCalendar = () =>
   api.calendarFile().then(
     (file) => download(file, 'calendar.ics'),
@@ -41,7 +42,7 @@ const downloadCalendar = () =>
 
 /** Says how calendar apps get the firings. */
 const subscription = () =>
-  api.token()
+  api.token() || dashboardSecret()
     ? [
         button('Download calendar.ics', () => void downloadCalendar(), { class: 'small' }),
         ' Calendar apps cannot subscribe to it, because they do not send a token.',
