@@ -36,18 +36,25 @@ func sizeOf(out *collector, n *node, key, least string) int64 {
 		return 0
 	}
 	low, _ := parseBytes(least)
-	if bytes, ok := parseBytes(n.text); ok && bytes >= low {
-		return bytes
+	switch bytes, ok := parseBytes(n.text); {
+	case !ok || bytes < low:
+		out.must(n, key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
+	case bytes >= math.MaxInt64:
+		out.must(n, key, "less than "+sizeLimit)
+	default:
+		return int64(bytes)
 	}
-	out.must(n, key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
 	return 0
 }
+
+// sizeLimit is the smallest size that an int64 cannot hold.
+const sizeLimit = "8388608T"
 
 // sizeUnits are the letters after a number of bytes, as powers of 1,024.
 const sizeUnits = "KMGT"
 
 // parseBytes reads a number of bytes with an optional binary unit, such as 512M or 1.5GiB.
-func parseBytes(text string) (int64, bool) {
+func parseBytes(text string) (float64, bool) {
 	text = strings.ToUpper(strings.TrimSpace(text))
 	text = strings.TrimSuffix(strings.TrimSuffix(text, "B"), "I")
 	unit := 1.0
@@ -57,8 +64,5 @@ func parseBytes(text string) (int64, bool) {
 		}
 	}
 	number, ok := parseFloat(strings.TrimSpace(text))
-	if bytes := number * unit; ok && bytes >= 0 && bytes < math.MaxInt64 {
-		return int64(bytes), true
-	}
-	return 0, false
+	return number * unit, ok && number >= 0
 }

@@ -44,3 +44,10 @@ dags: [{name: d, tasks: [{id: t, command: x, priority: high}]}]
 		}
 	}
 }
+
+func TestTooLargeSizeNamesTheUpperLimit(t *testing.T) {
+	_, ds := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", memoryLimit: 8388608T")))
+	assert.ErrorContains(t, ds, "memoryLimit must be less than 8388608T")
+	cfg, ds := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", memoryLimit: 8388607T")))
+	requireLoaded(t, cfg, ds)
+}
