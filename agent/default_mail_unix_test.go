@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // runToEnd starts a job, and waits for its result.
@@ -50,8 +51,9 @@ jobs:
 
 func TestFailureIsMailedByDefault(t *testing.T) {
 	mails := testutil.Sendmail(t)
+	receiver := webhooktest.New(t, nil)
 	a := startAgent(t, failingBackup+`
-  - {name: hooked, schedule: "@yearly", command: "exit 1", onFailure: {report: {shell: {command: "true"}}}}
+  - {name: hooked, schedule: "@yearly", command: "exit 1", onFailure: {report: {webhook: {url: {value: "`+receiver.URL+`"}}}}}
 `, "")
 	assert.Empty(t, a.whyNoAlerts())
 	a.runToEnd("backup")
@@ -64,6 +66,23 @@ func TestFailureIsMailedByDefault(t *testing.T) {
 	assert.Contains(t, mails(), "\nSubject: Job backup failed on node-a\n")
 	assert.Contains(t, mails(), "\n| no space left\n")
 	assert.NotContains(t, mails(), "hooked", "the job's own hook has reported the failure")
+}
+
+func TestShellHookLeavesTheDefaultMailOn(t *testing.T) {
+	mails := testutil.Sendmail(t)
+	a := startAgent(t, `jobs: [{name: backup, schedule: "@yearly", command: "exit 1", onFailure: {report: {shell: {command: "true"}}}}]`, "")
+	a.runToEnd("backup")
+	a.mailNow()
+	assert.Contains(t, mails(), "\nSubject: Job backup failed on node-a\n")
+}
+
+func TestMailAboutATimeLimitQuotesNoStandardOutput(t *testing.T) {
+	mails := testutil.Sendmail(t)
+	a := startAgent(t, `jobs: [{name: export, schedule: "@yearly", executionTimeout: 0.5, command: "echo 1,ann@example.org; exec sleep 60"}]`, "")
+	a.runToEnd("export")
+	a.mailNow()
+	assert.Contains(t, mails(), "timed out")
+	assert.NotContains(t, mails(), "ann@example.org")
 }
 
 func TestDefaultMailDoesNotRepeatCronMail(t *testing.T) {

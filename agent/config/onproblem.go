@@ -55,7 +55,7 @@ func (l *loader) readAlertSections(all *node) {
 
 // markReportedEvents sets Job.Reported. A shared job may run on a node without sendmail, so its cron mail does not count.
 func (c *Config) markReportedEvents() {
-	hasReceivers := func(h *report.Hooks) bool { return h != nil && h.CronMail == nil }
+	hasReceivers := func(h *report.Hooks) bool { return h.NotifiesPeople() && h.CronMail == nil }
 	for _, j := range c.Jobs {
 		j.Reported = jobspec.Reported{
 			Failures: hasReceivers(j.OnFailure) || hasReceivers(j.OnPermanentFailure) || j.Healthchecks != nil,

@@ -25,3 +25,14 @@ func TestMailOfACopiedCrontabKeepsTheJobSetID(t *testing.T) {
 	assert.Nil(t, unmailed.Jobs[0].OnSuccess, "hooks without a recipient")
 	assert.Equal(t, unmailed.JobSetID, mailed.JobSetID)
 }
+
+func TestShellHookDoesNotCountAsAReport(t *testing.T) {
+	const shell, slack = "shell: {command: rm lock}", "slack: {url: {value: 'https://chat.example/hook'}}"
+	for receivers, isReported := range map[string]bool{shell: false, slack: true, shell + ", " + slack: true} {
+		hook := "{report: {" + receivers + "}}"
+		cfg, ds := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", onFailure: "+hook+", onMiss: "+hook)))
+		requireLoaded(t, cfg, ds)
+		assert.Equal(t, isReported, cfg.Jobs[0].Reported.Failures, "failures count as reported with %s", receivers)
+		assert.Equal(t, isReported, cfg.Jobs[0].Reported.Misses, "misses count as reported with %s", receivers)
+	}
+}

@@ -6,11 +6,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
-	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // addCausingRun adds the run that is behind an exceeded limit to its report: one that has failed, or that takes too long.
-func (r Sender) addCausingRun(out *report.Report, job *jobspec.Job, id string) {
+func (r Sender) addCausingRun(out *report.Report, job *jobspec.Job, hooks *report.Hooks, id string) {
 	out.RunID = id
 	out.URL = r.link("job", job.Name, "run", id)
 	runs := r.History.ClusterRuns(job.Name, 2*history.DefaultLimits().RunsPerJob) // this node's and the others'
@@ -25,9 +24,6 @@ func (r Sender) addCausingRun(out *report.Report, job *jobspec.Job, id string) {
 		out.Cause += ", on " + failed.Node
 	}
 	out.Cause += ": " + failed.Cause()
-
-	lines, _ := r.History.Output(job.Name, id) // a report without output is better than none
-	output := job.ForReports(*run.Retain(slices.Values(lines), job.SaveLimit, job.SaveBytes()))
-	out.Stdout = report.Output{Captured: output.Stdout.Captured, Text: output.Stdout.Text}
-	out.Stderr = report.Output{Captured: output.Stderr.Captured, Text: output.Stderr.Text}
+	out.ErrorLine = failed.ErrorLine
+	addOutput(out, job, hooks, r.lastOutput(job.Name, id, job.SaveLimit, job.SaveBytes()))
 }

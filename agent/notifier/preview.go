@@ -2,6 +2,7 @@ package notifier
 
 import (
 	"context"
+	"slices"
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
@@ -23,7 +24,7 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 		},
 	}
 	sender.finished(e)
-	hookTakesPrecedence := len(previews) > 0 && !cfg.OnProblem.IsConfigured()
+	hookTakesPrecedence := slices.ContainsFunc(previews, report.Preview.NotifiesPeople) && !cfg.OnProblem.IsConfigured()
 	if becomesProblem(cfg.OnProblem, e.Run) && !hookTakesPrecedence {
 		notification := notificationOfFailure(e.Run)
 		notification.Route = config.RouteOf(cfg.OnProblem.Routes, e.Run.Job, e.Job.Labels)

@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -16,7 +17,7 @@ import (
 func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 	p := cfg.OnProblem
 	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace, Fold: p.Fold}
-	settings.IsDefault, settings.HasOnTrouble = p.IsDefault, cfg.OnTrouble != nil
+	settings.IsDefault, settings.HasOnTrouble = p.IsDefault, cfg.OnTrouble.NotifiesPeople()
 	for _, route := range p.Routes {
 		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Patterns, Labels: route.Labels, Group: route.Hooks.Group})
 	}
@@ -43,7 +44,11 @@ func (r Sender) Problems(notifications []alarm.Notification) {
 		}
 		var reports []*report.Report
 		for _, n := range list {
-			reports = append(reports, r.aboutProblem(n, jobs[n.Problem.Job]))
+			out := r.aboutProblem(n, jobs[n.Problem.Job])
+			if out.RunID != "" && hooks.NamesStdout() {
+				out.StoredStdout = reportOutput(r.lastOutput(out.Job, out.RunID, history.OutputLines, 0).Stdout)
+			}
+			reports = append(reports, out)
 		}
 		if onlyResolves(list[0]) {
 			hooks = &report.Hooks{PagerDuty: hooks.PagerDuty}
@@ -87,12 +92,12 @@ func (r Sender) aboutProblem(n alarm.Notification, job *jobspec.Job) *report.Rep
 	out := &report.Report{
 		Hook: report.OnProblem, Job: p.Job, FirstJob: p.FirstName(), Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
 		Success: n.Alarm.Resolved, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
-		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
+		Stderr:    report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
+		ErrorLine: p.ErrorLine(),
 		Problem: &report.Problem{
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(cmp.Or(n.LeftUndone, p.Repair)),
 			Reminder: n.Reminder, Replaced: n.IsReplaced(), StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 			FirstErrors: report.Output{Captured: len(p.FirstLines) > 0, Text: strings.Join(p.FirstLines, "\n")},
-			ErrorLine:   p.ErrorLine(),
 		},
 	}
 	if p.HostJob && p.Node != r.Node() && r.Config().Cluster != nil {

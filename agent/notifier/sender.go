@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -164,10 +165,9 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	out.Environ = e.Environ
 	out.Values = e.Run.RecordedValues().All()
 	if e.Result != nil {
-		result := e.Job.ForReports(*e.Result)
-		out.Stdout = report.Output{Captured: result.Stdout.Captured, Text: result.Stdout.Text}
-		out.Stderr = report.Output{Captured: result.Stderr.Captured, Text: result.Stderr.Text}
+		addOutput(out, e.Job, hooks, e.Result)
 	}
+	out.ErrorLine = e.Run.ErrorLine
 	out.URL = r.link("job", e.Job.Name, "run", e.Run.ID)
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
@@ -216,17 +216,8 @@ func (r Sender) about(hook report.Hook, j *jobspec.Job) *report.Report {
 func (r Sender) aboutApproval(j *jobspec.Job, round time.Time) *report.Report {
 	out, at := r.about(report.OnApproval, j), round.UTC().Format(time.RFC3339)
 	out.Firing, out.URL = round, r.link("chain", j.Name, at)
-	out.Cause = fmt.Sprintf("The round of %s is waiting for approval. To approve it: yacron2 chain approve -at %s %s", at, at, shellWord(j.Name))
+	out.Cause = fmt.Sprintf("The round of %s is waiting for approval. To approve it: %s", at, shell.Command("chain approve", j.Name, "-at", at))
 	return out
-}
-
-// shellWord quotes a name for a command that people copy into a shell.
-func shellWord(name string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
-	if strings.Trim(name, plain) == "" {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
 
 // Alarm reports a problem with a job, or with the cluster if job is nil, the end of the problem, or a waiting round.
@@ -242,7 +233,7 @@ func (r Sender) Alarm(job *jobspec.Job, what report.Alarm, reason string, done f
 	out.FailReason = reason
 	out.FinishedAt = time.Now()
 	if what.Run != "" && !what.Resolved {
-		r.addCausingRun(out, job, what.Run)
+		r.addCausingRun(out, job, hooks, what.Run)
 	}
 	out.Receipt = report.NewReceipt(done)
 	defer out.Receipt.Release()

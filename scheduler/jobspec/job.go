@@ -86,8 +86,8 @@ type Job struct {
 	MaskSecrets   bool               // Secrets in captured output are hidden.
 	SecretEnv     map[string]Secrecy // The configuration reads secrets from these variables of the agent.
 
-	// KeepStdout stores standard output although CaptureStdout is false. FailsWhen ignores this
-	// output, and cron mail is the only report that includes it.
+	// KeepStdout stores standard output although CaptureStdout is false. FailsWhen and the default texts of
+	// reports ignore this output.
 	KeepStdout bool
 
 	Reported Reported
@@ -211,12 +211,11 @@ func (j *Job) UsesLimits() bool { return len(j.Uses) > 0 }
 // UsesSharedLimits reports whether the job's slots are counted in the whole cluster. A job never uses both kinds of limits.
 func (j *Job) UsesSharedLimits() bool { return j.UsesLimits() && !j.Uses[0].PerNode }
 
-// ForReports returns the result of a run as its reports see it. Cron mail gets all output.
-func (j *Job) ForReports(result run.Result) run.Result {
-	if j.OnFailure != nil && j.OnFailure.CronMail != nil {
-		return result
-	}
-	return j.WithoutKeptOutput(result)
+// OnlyStoresStdout reports whether standard output is stored, but stays out of the default texts of reports. A job with
+// cron mail reports all output.
+func (j *Job) OnlyStoresStdout() bool {
+	hasCronMail := j.OnFailure != nil && j.OnFailure.CronMail != nil
+	return j.KeepStdout && !hasCronMail
 }
 
 // WithoutKeptOutput returns the result of a run as it would be without KeepStdout.

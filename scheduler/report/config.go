@@ -1,6 +1,10 @@
 package report
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+)
 
 // Hooks configures where a result is reported. Reporters that are nil or lack a required setting are
 // skipped.
@@ -27,6 +31,31 @@ type Hooks struct {
 
 	// AccountMail mails the report to the agent's own account through sendmail. It is the default receiver of OnProblem.
 	AccountMail bool
+}
+
+// NotifiesPeople reports whether the hooks have a receiver other than a shell command, which may only clean up. h may be nil.
+func (h *Hooks) NotifiesPeople() bool {
+	return slices.ContainsFunc(h.deliveries(""), func(d delivery) bool { return d.kind != shellKind })
+}
+
+// NamesStdout reports whether a template or a command of the hooks may read standard output. Other hooks do not need
+// Report.StoredStdout, which would take up room in the queues. h may be nil.
+func (h *Hooks) NamesStdout() bool {
+	if h == nil {
+		return false
+	}
+	var templates []*string
+	if h.Mail != nil {
+		templates = append(templates, h.Mail.Subject, h.Mail.Body)
+	}
+	if h.Webhook != nil {
+		templates = append(templates, h.Webhook.Body)
+	}
+	if h.Sentry != nil {
+		templates = append(templates, h.Sentry.Body, new(strings.Join(h.Sentry.Fingerprint, " ")))
+	}
+	namesStdout := func(template *string) bool { return template != nil && strings.Contains(*template, "stdout") }
+	return h.Shell != nil || slices.ContainsFunc(templates, namesStdout)
 }
 
 // Mail sends one message over SMTP.

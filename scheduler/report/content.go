@@ -27,23 +27,26 @@ const (
 {% if description %}{{ description }}
 {% endif %}{% endif %}` + defaultOutput
 
-	defaultOutput = `{% if grouped or missed or trouble or approval %}{% elif stdout and stderr %}
+	defaultOutput = `{% if grouped or missed or trouble or approval %}{% elif captured_stdout and stderr %}
 Standard output:
-{{ stdout }}
+{{ captured_stdout }}
 
 Standard error:
 {{ stderr }}
-{% elif stdout %}{{ stdout }}
+{% elif captured_stdout %}{{ captured_stdout }}
 {% elif stderr %}{{ stderr }}
+{% elif error_line %}Output: {{ error_line }}
 {% elif not sla_check %}(no output was captured)
 {% endif %}`
 )
 
 // variables returns the template variables of the report.
 func (r *Report) variables() templateData {
+	stdout := r.stdoutForUser()
+	stdoutText := stdout.plain()
 	v := templateData{
 		"name":        r.Job,
-		"description": r.Description,
+		"description": r.description(),
 		"labels":      valuesOf(r.Labels),
 		"command":     r.Line,
 		"shell":       r.Shell,
@@ -59,8 +62,9 @@ func (r *Report) variables() templateData {
 		"cause":       orNil(r.cause(), r.cause() != ""),
 		"details":     r.details(),
 		"exit_code":   nil,
-		"stdout":      orNil(r.Stdout.plain(), r.Stdout.Captured),
+		"stdout":      orNil(stdoutText, stdout.Captured),
 		"stderr":      orNil(r.Stderr.plain(), r.Stderr.Captured),
+		"error_line":  SingleLine(r.ErrorLine),
 		"environment": orNil(environ(r.Environ), r.Environ != nil),
 		"values":      valuesOf(r.Values),
 		"run_id":      r.RunID,
@@ -73,6 +77,8 @@ func (r *Report) variables() templateData {
 		"started_at":  instant(r.StartedAt),
 		"finished_at": instant(r.FinishedAt),
 		"duration":    orNil(r.FinishedAt.Sub(r.StartedAt).Seconds(), !r.StartedAt.IsZero()),
+
+		"captured_stdout": orNil(stdoutText, r.Stdout.Captured), // for the default templates
 
 		"trouble": nil, "sla_check": nil, "recovered": r.recovered(), "threshold_seconds": nil, "observed_seconds": nil, "last_success_at": nil,
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -128,7 +129,7 @@ func (c *CronMail) sendmail(ctx context.Context, o *outgoing, program, subject, 
 		msg.SetGenHeaderPreformatted("X-Cron-Env", strings.Join(values, "\r\nX-Cron-Env: "))
 	}
 	c.setBody(msg, body)
-	return o.sendmailSender(spec, msg, c.To...)(ctx)
+	return o.sendmailSender(spec, msg, cmp.Or(c.From, c.Login), c.To...)(ctx)
 }
 
 // charsetName matches a value that needs no quotes in a header. The library would not add them.

@@ -47,8 +47,9 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 
 func withoutOutput(report *Report) *Report {
 	short := *report
-	short.hadStdout, short.hadStderr = report.Stdout.Text != "", report.Stderr.Text != ""
+	short.hadStdout, short.hadStderr = report.stdoutForUser().Text != "", report.Stderr.Text != ""
 	short.Stdout = Output{}
+	short.StoredStdout = Output{}
 	short.Stderr = Output{}
 	short.Environ = nil
 	return &short

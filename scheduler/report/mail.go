@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"html"
 	"net"
@@ -80,12 +81,28 @@ const maxHeaderText = 900
 // newMail returns a message with the headers that all mails have.
 func (o *outgoing) newMail(subject string) *gomail.Msg {
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	msg.Subject(first(subject, maxHeaderText))
+	msg.Subject(literalSubject(first(subject, maxHeaderText)))
 	msg.SetDateWithValue(time.Now().UTC())
 	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
 	msg.SetUserAgent(o.reporter.userAgent())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies
 	return msg
+}
+
+// wordRunes is how many characters always fit into an encoded word, which has at most 75 bytes (RFC 2047).
+const wordRunes = 11
+
+// literalSubject encodes a subject that looks as if it were already encoded, so that mail clients show the text itself.
+// The library encodes only subjects that are not ASCII.
+func literalSubject(subject string) string {
+	if !strings.Contains(subject, "=?") {
+		return subject
+	}
+	var words []string
+	for runes := range slices.Chunk([]rune(subject), wordRunes) {
+		words = append(words, "=?UTF-8?b?"+base64.StdEncoding.EncodeToString([]byte(string(runes)))+"?=")
+	}
+	return strings.Join(words, " ")
 }
 
 // transfer composes the message and returns its sender.

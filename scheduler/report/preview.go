@@ -8,6 +8,9 @@ type Preview struct {
 	Problem  string // why the report cannot be sent, without secrets; "" if no problem was found
 }
 
+// NotifiesPeople is like Hooks.NotifiesPeople.
+func (p Preview) NotifiesPeople() bool { return p.Reporter != shellKind }
+
 // Preview renders a report for each reporter of hooks, and sends nothing. It omits the reporters that have nothing to
 // send.
 func (r *Reporter) Preview(hooks *Hooks, report *Report) (previews []Preview) {

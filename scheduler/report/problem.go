@@ -25,7 +25,6 @@ type Problem struct {
 
 	// FirstErrors is the beginning of the error output. It precedes Report.Stderr, which has the last lines.
 	FirstErrors Output
-	ErrorLine   string // the line of the error output that explains the failure
 
 	StillSilenced bool // the problem is over, but its silence is not
 	Replaced      bool // the alert is resolved, but the problem continues in newer alerts
@@ -80,10 +79,10 @@ func (r *Report) problemLine() string {
 
 // errorLineMissingFrom returns the line that explains an open problem, unless a text already quotes that line.
 func (r *Report) errorLineMissingFrom(text string) string {
-	if r.recovered() || strings.Contains(text, r.Problem.ErrorLine) {
+	if r.recovered() || strings.Contains(text, r.ErrorLine) {
 		return ""
 	}
-	return SingleLine(r.Problem.ErrorLine)
+	return SingleLine(r.ErrorLine)
 }
 
 // problemText returns the default body of a problem, or that of a list in at most limit bytes.
@@ -125,7 +124,7 @@ func (r *Report) problemDetails() string {
 			lines = append(lines, "| "+strings.TrimSuffix(line, "\n"))
 		}
 	}
-	lines = append(lines, r.Problem.Repair, r.Description)
+	lines = append(lines, r.Problem.Repair, r.description())
 	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
 }
 
@@ -143,7 +142,7 @@ func (r *Report) addProblemVariables(v templateData) {
 		return map[string]any{
 			"key": one.Alarm.Check, "kind": p.Kind, "code": p.Code, "job": one.Job, "jobs": append([]string{}, p.Jobs...), "node": one.RanOn,
 			"cause": one.cause(), "run_id": one.RunID, "repair": p.Repair, "url": one.URL, "labels": valuesOf(one.Labels),
-			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(), "error_line": SingleLine(p.ErrorLine),
+			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(), "error_line": SingleLine(one.ErrorLine),
 		}
 	})
 }

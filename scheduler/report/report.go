@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Hook is the event that triggers a report. Its value is the configuration key.
@@ -52,6 +53,11 @@ type Report struct {
 	ExitCode   *int   // nil if no process ran
 	Stdout     Output
 	Stderr     Output
+	// StoredStdout is standard output that the job does not capture for reports. It may be data, so only the user's own
+	// templates and commands get it, in place of Stdout. See Hooks.NamesStdout.
+	StoredStdout Output
+	// ErrorLine is the line of output that explains the failure, as status quotes it.
+	ErrorLine string
 
 	RunID      string // "" for a missed firing
 	Grant      string // replaces RunID in ID, if another node may report the run without knowing its RunID
@@ -151,5 +157,11 @@ func (r *Report) Command() string {
 	return r.Line
 }
 
+// stdoutForUser returns the standard output that the user's own templates and commands get.
+func (r *Report) stdoutForUser() Output { return cmp.Or(r.Stdout, r.StoredStdout) }
+
+// description returns the job's description without escape sequences and control characters.
+func (r *Report) description() string { return printable(run.StripEscapes(r.Description)) }
+
 // size estimates the memory that the report holds on to.
-func (r *Report) size() int { return len(r.Stdout.Text) + len(r.Stderr.Text) + 4096 }
+func (r *Report) size() int { return len(r.stdoutForUser().Text) + len(r.Stderr.Text) + 4096 }

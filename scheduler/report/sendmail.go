@@ -1,9 +1,12 @@
 package report
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/mail"
 	"os"
 	"os/exec"
 	"os/user"
@@ -60,12 +63,21 @@ func sendmailSpec(program, login, home string) run.Spec {
 	}
 }
 
-// exitTempFail is the code with which sendmail asks its caller to try again (EX_TEMPFAIL).
-const exitTempFail = 75
+// The exit codes of sendmail after which a mail is tried again.
+const (
+	exitTempFail = 75 // EX_TEMPFAIL
+	// exitUnavailable is EX_UNAVAILABLE. msmtp has no queue, and returns this code after a temporary refusal such as greylisting.
+	exitUnavailable = 69
+)
 
 // sendmailSender returns a sender that passes msg to sendmail. The recipients may be account names. msg needs no From
-// header, because sendmail knows the machine's mail domain and adds one.
-func (o *outgoing) sendmailSender(spec run.Spec, msg *gomail.Msg, to ...string) sender {
+// header, because sendmail knows the machine's mail domain and adds one. BusyBox does not, so it gets a header with the
+// sending account and the name of the host.
+func (o *outgoing) sendmailSender(spec run.Spec, msg *gomail.Msg, account string, to ...string) sender {
+	if len(msg.GetFrom()) == 0 && isBusyBox(spec.Argv[0]) {
+		host, _ := os.Hostname()
+		msg.FromMailAddress(&mail.Address{Address: account + "@" + cmp.Or(host, "localhost")})
+	}
 	msg.SetGenHeader(gomail.Header(gomail.HeaderTo), strings.Join(to, ", "))
 	return func(ctx context.Context) (string, error) {
 		var text strings.Builder
@@ -73,12 +85,28 @@ func (o *outgoing) sendmailSender(spec run.Spec, msg *gomail.Msg, to ...string) 
 			return "", err
 		}
 		spec.Input = strings.ReplaceAll(text.String(), "\r\n", "\n") // sendmail reads the machine's line endings
-		answer, err := o.commandSender(spec)(ctx)
-		if exit, ok := errors.AsType[*exitError](err); ok && exit.code == exitTempFail {
-			err = &temporary{err: err, greylisted: true}
+		stderr, err := o.runCommand(ctx, spec)
+		exit, hasFailed := errors.AsType[*exitError](err)
+		switch {
+		case hasFailed && (exit.code == exitTempFail || exit.code == exitUnavailable):
+			return "", &temporary{err: err, greylisted: true}
+		case err != nil:
+			return "", err
+		case strings.Contains(stderr, busyBoxRefusal):
+			return "", errors.New(exitReason(stderr))
 		}
-		return answer, err
+		return commandAnswer, nil
 	}
+}
+
+// busyBoxRefusal is how BusyBox reports a recipient that the server has refused. Its exit code is then still 0.
+const busyBoxRefusal = "Bad recipient: <"
+
+// isBusyBox reports whether a program is BusyBox, or a script that gives BusyBox its options. The name of the program
+// says nothing, because it may be a hard link or a copy.
+func isBusyBox(program string) bool {
+	content, _ := os.ReadFile(program) // A program that cannot be read counts as an ordinary sendmail.
+	return bytes.Contains(content, []byte("BusyBox v1.")) || bytes.Contains(content, []byte("busybox sendmail"))
 }
 
 // maxMailLine is the longest line of a mail, in bytes (RFC 5322). Exim does not relay a mail with a longer line.
@@ -113,5 +141,5 @@ func prepareAccountMail(o *outgoing) (sender, error) {
 	msg := o.newMail(oneLine(subject))
 	msg.SetBodyString(gomail.TypeTextPlain, body, gomail.WithPartEncoding(plainestEncoding(body)))
 	login, home := ownAccount()
-	return o.sendmailSender(sendmailSpec(program, login, home), msg, login), nil
+	return o.sendmailSender(sendmailSpec(program, login, home), msg, login, login), nil
 }

@@ -70,7 +70,7 @@ func TestFailureOfSendmailHasItsReason(t *testing.T) {
 }
 
 func TestTemporaryFailureOfSendmailRepeatsTheWholeMail(t *testing.T) {
-	program := scriptedSendmail(t, `if mkdir "$0.tried"; then exit 75; fi; cat >"$0.mail"`)
+	program := scriptedSendmail(t, `mkdir "$0.first" && exit 75; mkdir "$0.second" && exit 69; cat >"$0.mail"`)
 	b := newFixture(t, Config{})
 	b.send(sendmailHooks["cron mail"], cronReport(longOutput))
 	b.wantNoFailure(t)
@@ -80,13 +80,76 @@ func TestTemporaryFailureOfSendmailRepeatsTheWholeMail(t *testing.T) {
 	assert.Len(t, body, len(longOutput), "body")
 }
 
+func TestSubjectThatLooksEncodedArrivesAsWritten(t *testing.T) {
+	for _, name := range []string{"=?utf-8?q?All_is_well?=", strings.Repeat("😀", 30) + " =?utf-8?q?a?= b"} {
+		_, subject, _ := readMail(t, throughSendmail(t, sendmailHooks["default mail"], failed(name)))
+		assert.Equal(t, "Job "+name+" failed", subject)
+	}
+}
+
+func TestMailForBusyBoxHasASender(t *testing.T) {
+	host, err := os.Hostname()
+	require.NoError(t, err)
+	login, _ := ownAccount()
+	for name, c := range map[string]struct {
+		hooks *Hooks
+		from  string
+	}{
+		"default mail":        {sendmailHooks["default mail"], "<" + login + "@" + host + ">"},
+		"cron mail":           {&Hooks{CronMail: &CronMail{To: []string{"root"}, Login: "app"}}, "<app@" + host + ">"},
+		"account in MAILFROM": {&Hooks{CronMail: &CronMail{To: []string{"root"}, From: "backup"}}, "<backup@" + host + ">"},
+		"address in MAILFROM": {&Hooks{CronMail: &CronMail{To: []string{"root"}, From: "a@example.org"}}, `"Cron Daemon" <a@example.org>`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			program := scriptedSendmail(t, `busybox() { cat >"$0.mail"; }; busybox sendmail -S relay.example "$@"`)
+			newFixture(t, Config{}).send(c.hooks, failed("backup"))
+			message, err := os.ReadFile(program + ".mail")
+			require.NoError(t, err)
+			header, _, _ := readMail(t, string(message))
+			assert.Equal(t, c.from, header.Get("From"))
+		})
+	}
+}
+
+// Debian builds BusyBox without its sendmail, so this test cannot send a mail.
+func TestBusyBoxIsRecognisedUnderAnyName(t *testing.T) {
+	testutil.Long(t, "it needs BusyBox and msmtp")
+	link := filepath.Join(t.TempDir(), "sendmail")
+	require.NoError(t, os.Symlink(testutil.Program(t, "busybox", "busybox"), link))
+	assert.True(t, isBusyBox(link), "BusyBox")
+	assert.False(t, isBusyBox(testutil.Program(t, "msmtp", "msmtp")), "msmtp")
+}
+
+func TestRecipientThatBusyBoxCouldNotReachIsAFailure(t *testing.T) {
+	scriptedSendmail(t, `echo 'sendmail: Bad recipient: <root>' >&2`)
+	b := newFixture(t, Config{})
+	b.send(sendmailHooks["default mail"], failed("backup"))
+	b.wantFailure(t, "Bad recipient: <root>")
+}
+
+func TestMsmtpPassesGreylisting(t *testing.T) {
+	testutil.Long(t, "it needs msmtp")
+	relay := &smtptest.Server{RefuseOnce: map[string]string{"RCPT": "451 greylisted"}}
+	installMsmtp(t, relay)
+	b := newFixture(t, Config{})
+	b.send(sendmailHooks["cron mail"], cronReport("done\n"))
+	b.wantNoFailure(t)
+	assert.Len(t, relay.Mails(), 1, "mails")
+}
+
+// installMsmtp starts a relay, and makes msmtp the sendmail that sends to it.
+func installMsmtp(t *testing.T, relay *smtptest.Server) {
+	t.Helper()
+	msmtp := testutil.Program(t, "msmtp", "msmtp")
+	scriptedSendmail(t, fmt.Sprintf(`exec %s --host=127.0.0.1 --port=%d --from=host@example.org "$@"`, msmtp, relay.Start(t)))
+}
+
 func TestMsmtpRelaysTheMail(t *testing.T) {
 	testutil.Long(t, "it needs msmtp")
-	msmtp := testutil.Program(t, "msmtp", "msmtp")
 	for name, hooks := range sendmailHooks {
 		t.Run(name, func(t *testing.T) {
 			relay := &smtptest.Server{RefuseOnce: map[string]string{"MAIL": "550 no such sender"}}
-			scriptedSendmail(t, fmt.Sprintf(`exec %s --host=127.0.0.1 --port=%d --from=host@example.org "$@"`, msmtp, relay.Start(t)))
+			installMsmtp(t, relay)
 			b := newFixture(t, Config{})
 			b.send(hooks, reportWithLongLines())
 			require.Len(t, b.Undelivered(), 1, "undelivered reports")

@@ -19,7 +19,13 @@ const shellText = 16384
 
 func (s *Shell) prepare(o *outgoing) (sender, error) {
 	cfg := &o.reporter.cfg
-	return o.commandSender(run.Spec{Argv: s.argv(), Env: shellEnviron(cfg.Environ, o.report), Stdout: cfg.Stdout, Stderr: cfg.Stderr}), nil
+	spec := run.Spec{Argv: s.argv(), Env: shellEnviron(cfg.Environ, o.report), Stdout: cfg.Stdout, Stderr: cfg.Stderr}
+	return func(ctx context.Context) (string, error) {
+		if _, err := o.runCommand(ctx, spec); err != nil {
+			return "", err
+		}
+		return commandAnswer, nil
+	}, nil
 }
 
 func (s *Shell) argv() []string {
@@ -40,38 +46,43 @@ const maxExitReason = 500
 
 func (e *exitError) Error() string {
 	text := "exit code " + strconv.Itoa(e.code)
-	if reason := oneLine(SingleLine(e.stderr)); reason != "" {
-		text += ": " + first(reason, maxExitReason)
+	if reason := exitReason(e.stderr); reason != "" {
+		text += ": " + reason
 	}
 	return text
 }
 
-// commandSender returns a sender that runs a command with a time limit.
-func (o *outgoing) commandSender(spec run.Spec) sender {
+// exitReason returns the beginning of a command's standard error, as one line.
+func exitReason(stderr string) string { return first(oneLine(SingleLine(stderr)), maxExitReason) }
+
+// commandAnswer is the answer of a receiver whose command has succeeded.
+const commandAnswer = "exit code 0"
+
+// runCommand runs a command with a time limit. If the command succeeds, it returns the captured standard error.
+func (o *outgoing) runCommand(ctx context.Context, spec run.Spec) (stderr string, err error) {
 	spec.JobName = o.report.Job
 	spec.ExecutionTimeout = o.reporter.limits.shell
 	spec.KillTimeout = 5 * time.Second
-	return func(ctx context.Context) (string, error) {
-		p := run.Start(spec)
-		defer context.AfterFunc(ctx, p.Cancel)()
-		switch result := p.Result(); {
-		case result.StartError != "":
-			return "", fmt.Errorf("not started: %s", result.StartError)
-		case result.TimedOut:
-			o.timedOut = true
-			return "", fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
-		case result.Cancelled:
-			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
-		case result.ExitCode != 0:
-			return "", &exitError{result.ExitCode, result.Stderr.Text}
-		}
-		return "exit code 0", nil
+	p := run.Start(spec)
+	defer context.AfterFunc(ctx, p.Cancel)()
+	result := p.Result()
+	switch {
+	case result.StartError != "":
+		return "", fmt.Errorf("not started: %s", result.StartError)
+	case result.TimedOut:
+		o.timedOut = true
+		return "", fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
+	case result.Cancelled:
+		return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
+	case result.ExitCode != 0:
+		return "", &exitError{result.ExitCode, result.Stderr.Text}
 	}
+	return result.Stderr.Text, nil
 }
 
 // shellEnviron adds the report's YACRON2_ variables to base.
 func shellEnviron(base []string, report *Report) []string {
-	stdout := report.Stdout.plain()
+	stdout := report.stdoutForUser().plain()
 	stderr := report.Stderr.plain()
 	code := ""
 	if report.ExitCode != nil {
