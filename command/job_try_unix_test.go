@@ -53,6 +53,7 @@ func TestJobTry(t *testing.T) {
 		"unused values":             {keys: "command: echo A=1 >$YACRON2_OUTPUT", err: "no step names this job"},
 		"missing account":           {keys: "command: echo ran, user: no-such-account, enabled: false", code: exitFailed, err: "cannot run here"},
 		"mail":                      {keys: "command: echo a, captureStdout: true, onSuccess: " + mail, out: "a\n", err: "onSuccess: mail"},
+		"mail with stored output":   {keys: "command: echo a, onSuccess: " + strings.Replace(mail, "stdout", "stdout or \"\"", 1), out: "a\n", err: "onSuccess: mail"},
 		"mail without a body":       {keys: "command: exit 0, captureStdout: true, onSuccess: " + mail, err: "no report"},
 		"report without its secret": {keys: "command: exit 0, onSuccess: {report: {slack: {url: {fromFile: /does/not/exist}}}}", err: "slack, which would fail"},
 		"missing path":              {keys: "command: echo ran", options: []string{"more.yaml"}, code: exitFailed, err: "more.yaml"},

@@ -59,3 +59,19 @@ func TestAwaitWritesWaitsForASlowReader(t *testing.T) {
 		})
 	}
 }
+
+func TestSlowReaderGetsTheWholeOutput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, w := io.Pipe()
+		spec := Spec{Stdout: w, AwaitWrites: true}
+		p := newProcess(&spec)
+		s := newStream(&spec, 0, p)
+		p.streams[0] = s
+		go func() {
+			s.take([]byte("row\n"))
+			s.finish()
+		}()
+		time.AfterFunc(time.Hour, func() { r.Read(make([]byte, 10)) })
+		assert.Empty(t, p.drain(), "notes about cut streams")
+	})
+}
