@@ -50,7 +50,7 @@ func (f *fleet) giveUpSilentRun(term *terminal) {
 		assert.Contains(f.t, term.run(n, "yacron2 why j").output, "skip (running-elsewhere): the run on a has not been given up", "why on %s", n)
 	}
 	for _, line := range []string{"yacron2 cancel j", "yacron2 cancel j -node a", "yacron2 cancel j -node all"} {
-		assert.Contains(f.t, term.run(f.spare, line).output, "give it up: yacron2 cancel -lost j", "output of %s", line)
+		assert.Contains(f.t, term.run(f.spare, line).output, "give it up: yacron2 cancel j -lost", "output of %s", line)
 	}
 
 	result := term.run(f.spare, "yacron2 cancel -lost j")
