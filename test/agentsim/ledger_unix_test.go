@@ -142,8 +142,9 @@ func TestRecoveryOfRunAllDoesNotNameAnEarlierOutage(t *testing.T) {
 	})
 }
 
-func TestUndoneFiringThatRetentionDropsIsReportedOnce(t *testing.T) {
+func TestUndoneFiringOutlastsItsRecord(t *testing.T) {
 	testutil.Costly(t)
+	term := newTerminal(t)
 	playRepairShop(t, "single", func(s *repairShop) {
 		s.policy = leader
 		s.victim.write("retention.yaml", object{"history": object{"maxAge": "1h"}})
@@ -154,10 +155,12 @@ func TestUndoneFiringThatRetentionDropsIsReportedOnce(t *testing.T) {
 		s.sleepUntil(30 * time.Minute)
 		before := len(s.received("onProblem"))
 		s.sleepUntil(3 * time.Hour)
-		titles := lists.Map(s.received("onProblem")[before:], func(r report) string { return r.Title })
-		assert.Len(s.t, titles, 2, "messages after the record has expired")
-		assert.Contains(s.t, titles, "The record of an undone firing was deleted on a", "messages after the record has expired")
-		assert.Empty(s.t, s.problemCodes(), "problems")
+		assert.Empty(s.t, s.received("onProblem")[before:], "messages after the record has expired")
+		require.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems")
+
+		term.expect(s.victim, "repair -dismiss -note gone", 0)
+		sleep(time.Minute)
+		assert.Empty(s.t, s.problemCodes(), "problems after the dismissal")
 	})
 }
 
@@ -173,4 +176,56 @@ func TestBlockedStepNamesTheRoundThatIsStillStopped(t *testing.T) {
 		term.expect(s.victim, "repair -from "+s.minute(4), 0, "Repaired 1 of 1")
 		term.expect(s.victim, "why last", 0, "yacron2 chain show last -at "+s.minute(3))
 	})
+}
+
+// leaveUndone defines a job with onMissed: run-all, whose firing of minute 3 fails. It returns the job.
+func (s *repairShop) leaveUndone() object {
+	job := edited(scheduledJob("j", "* * * * *"), object{"onMissed": "run-all"})
+	s.define(job)
+	s.broken.Store("j", true)
+	s.sleepUntil(3*time.Minute + 5*time.Second)
+	s.broken.Clear()
+	s.sleepUntil(7 * time.Minute)
+	require.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems")
+	return job
+}
+
+func TestEditsHideNoUndoneFiring(t *testing.T) {
+	inLedgerPlaces(t, func(s *repairShop) {
+		job := s.leaveUndone()
+		s.define(edited(job, object{"name": "prepare"}), stepAfter("j", "prepare"))
+		sleep(2 * time.Minute)
+		assert.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems with a new first step")
+
+		if s.policy == leader {
+			s.policy = everyNode
+		}
+		s.define(job)
+		sleep(2 * time.Minute)
+		assert.Equal(s.t, []string{api.CodeUndone}, s.problemCodes(), "problems without that step, and with a different policy")
+	})
+}
+
+func TestUndoneFiringStaysOpenWhileItsHostIsAway(t *testing.T) {
+	term := newTerminal(t)
+	for _, where := range []string{"voter", "lease"} {
+		t.Run(where, func(t *testing.T) {
+			playRepairShop(t, where, func(s *repairShop) {
+				s.policy = everyNode
+				s.leaveUndone()
+				s.victim.shutDown()
+				s.absent = s.victim
+				sleep(10 * time.Minute)
+				require.Contains(s.t, s.problemCodes(), api.CodeUndone, "problems while the host is away")
+
+				term.expect(s.spare, "repair j -dismiss -note gone", 0, "Dismissed")
+				sleep(time.Minute)
+				assert.NotContains(s.t, s.problemCodes(), api.CodeUndone, "problems after the dismissal")
+				s.victim.start()
+				s.absent = nil
+				sleep(5 * time.Minute)
+				assert.Empty(s.t, s.problemCodes(), "problems after the host has returned")
+			})
+		})
+	}
 }
