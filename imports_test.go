@@ -73,7 +73,7 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/version"},
+	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -88,14 +88,14 @@ var mayImport = map[string][]string{
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/lib/realstore", "test/lib/testcluster", "test/lib/testutil", "internal/timing"},
-	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
+	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/shelltext", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/ledger":  {"core", "election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/lists", "internal/timing", "internal/wallclock"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/ledger", "scheduler/outcome", "internal/timing"},
 
 	"scheduler/jobfiles":  {"internal/notify"},
-	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/jobfiles", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
+	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/jobfiles", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive", "internal/shelltext"},
 	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/diskspace", "internal/readfile"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
@@ -119,6 +119,7 @@ var mayImport = map[string][]string{
 	"internal/clip":        {},
 	"internal/lazyregexp":  {},
 	"internal/shell":       {},
+	"internal/shelltext":   {"internal/lazyregexp"},
 	"internal/lists":       {},
 	"internal/errortext":   {"internal/lazyregexp"},
 	"internal/timetext":    {},

@@ -5,6 +5,7 @@ package command
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -51,6 +52,17 @@ func TestResultOfARun(t *testing.T) {
 		`command: "yes | grep -iq y >>log && exit 3; exit 4"`: "exited with code 3",
 		`command: "yes | grep -m1 y >first"`:                  succeeded,
 		`command: "yes | head -n 1 >first"`:                   succeeded,
+
+		// So is a grep -v outside a condition.
+		`command: "(echo a; exit 22) 2>&1 | grep -v b; exit 0"`: "exited with code 22",
+		`command: "echo a | grep -v a; exit 0"`:                 "exited with code 1",
+
+		// The cause says where the command has stopped.
+		`command: "echo a\n(exit 22)\necho b"`:              "exited with code 22; stopped at its first failure",
+		`command: "echo a\n(exit 22)\necho b", shell: bash`: "exited with code 22; stopped at its first failure, in line 2\n",
+		`command: "echo a\n(exit 3)\nexit 3", shell: bash`:  "exited with code 3; stopped at its first failure, in line 2\n",
+		`command: "echo a; exit 3"`:                         "exited with code 3\n",
+		`command: "echo a; kill -9 $$"`:                     "ended by signal 9 (SIGKILL)\n",
 
 		// The script or the job has made its own choice.
 		`command: "set +e; (exit 22) | cat; exit 3"`:                           "exited with code 3",
@@ -134,6 +146,10 @@ func TestResultOfAScript(t *testing.T) {
 		"the options of a command":       {usesFiles + `(exit $((code + $1))); exit 0`, "", "exited with code 9"},
 		"a pipeline":                     {usesFiles + `(exit $((code + $1))) | cat; exit 0`, "", "exited with code 9"},
 		"a pipeline that ends in head":   {usesFiles + `yes | head -n 1; (exit $((code + $1))) | cat; exit 0`, "", "exited with code 9"},
+		"a guard for main":               {`main() { yes | head -n 1; exit 4; }; [[ $BASH_SOURCE != "$0" ]] || (return 0) || main`, ", shell: bash", "exited with code 4"},
+		"its own name":                   {`yes | head -n 1; : | :; test "$0" = "$YACRON2_FILES/run"; exit $(ls -A "$YACRON2_FILES" | wc -l)`, "", "exited with code 2"},
+		"the line of a failure":          {"f() {\n  yes | head -n 1\n  false | cat\n}\nf", ", shell: bash", "first failure, in line 3\n"},
+		"a long script":                  {strings.Repeat("# a comment\n", 4<<10) + "(exit 5) | cat", "", "exited with code 5"},
 		"the job's shell":                {"(exit 3) | cat; false; exit $1", ", shell: /bin/sh", "exited with code 2"},
 		"a missing interpreter":          {"#!/nowhere/python\n", "", "program /nowhere/python not found"},
 	} {

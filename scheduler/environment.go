@@ -131,7 +131,7 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(r.Attempt),
 		run.IDVariable+"="+r.ID, "YACRON2_NODE="+host.node)
 	date := cmp.Or(r.Firing, started).In(cmp.Or(job.Location, time.UTC)).Format(time.DateOnly)
-	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+cmp.Or(r.OutputFile, active.unreadFile, valuefile.Unavailable))
+	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+active.valueFile())
 	if !r.Firing.IsZero() {
 		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
 	}

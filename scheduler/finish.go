@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // finish waits for the end of a run, records it, and tells the loop. mu is not held.
@@ -128,6 +129,7 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		record.Failure, record.OutOfMemory = ruleFailure(active.job, rule, result), true
 	case reason != "":
 		record.Outcome, record.FailReason, record.Failure = history.Failure, reason, ruleFailure(active.job, rule, result)
+		active.locateFailure(&record.Failure, result.ExitCode)
 	case result.ExitCode == run.ExitUnknown:
 		// The run may have succeeded, so it is retried only in a chain.
 		record.Outcome, record.FailReason = history.Lost, history.ExitUnknownText
@@ -182,6 +184,17 @@ func ruleFailure(job *jobspec.Job, rule history.FailRule, result run.Result) (f 
 		f.Timeout = job.ExecutionTimeout
 	}
 	return f
+}
+
+// locateFailure records whether and where the option -e has stopped the command. It reads a file, so mu is not held.
+func (active *activeRun) locateFailure(f *history.RuleFailure, exitCode int) {
+	options := &active.job.Command.Options
+	failedByItsCode := f.Rule == history.FailsNonzeroReturn && !f.NoteHasCause
+	if !failedByItsCode || !options.CanStop {
+		return
+	}
+	f.Line = valuefile.FailedLine(active.valueFile())
+	f.Stopped = f.Line > 0 || options.HasStopped(exitCode)
 }
 
 // hasExceptedCode reports whether the command itself has exited with one of ExceptCodes. Exit codes caused by a failed

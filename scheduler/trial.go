@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -69,8 +70,8 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 // Environment returns the variables that Run would give to the job, sorted and with *** for secrets.
 func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	t.Job = new(*t.Job)
-	t.Job.MaskSecrets = true                       // The setting maskSecrets: false applies only to the job's output.
-	t.Job.Command.Options = jobspec.ShellOptions{} // The command does not see the variables that prepare its shell.
+	t.Job.MaskSecrets = true                    // The setting maskSecrets: false applies only to the job's output.
+	t.Job.Command.Options = shelltext.Options{} // The command does not see the variables that prepare its shell.
 	active, err := t.newActiveRun(ctx)
 	if err != nil {
 		return nil, err

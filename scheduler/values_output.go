@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"cmp"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
@@ -20,6 +22,11 @@ func (active *activeRun) createValueFile(host runHost) string {
 		active.valueError = "$" + valuefile.Variable + " cannot be created: " + err.Error()
 	}
 	return path
+}
+
+// valueFile returns the path in the run's $YACRON2_OUTPUT, as far as this agent knows it.
+func (active *activeRun) valueFile() string {
+	return cmp.Or(active.record.OutputFile, active.unreadFile, valuefile.Unavailable)
 }
 
 // collectValues moves the values that a finished run has written into its record, which may be nil. A bad file

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
-	"mvdan.cc/sh/v3/syntax"
-
+	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -39,27 +39,9 @@ func startedPrograms(c jobspec.Command) (programs []string) {
 	if len(c.Argv) > 0 {
 		return []string{filepath.ToSlash(c.Argv[0])}
 	}
-	if len(c.Line) > maxParsedCommand {
-		return nil
-	}
-	script, err := syntax.NewParser().Parse(strings.NewReader(c.Line), "")
-	if err != nil {
-		return nil
-	}
-	for n := range syntax.Preorder(script) {
-		call, ok := n.(*syntax.CallExpr)
-		if !ok || len(call.Args) == 0 {
-			continue
-		}
-		words := wordsOf(c.Line, call)
-		program := words[0]
-		if program == "exec" && len(words) > 1 {
-			program = words[1]
-		}
-		if program == "cd" || program == "pushd" {
-			break
-		}
-		programs = append(programs, program)
+	programs = shelltext.Programs(c.Line)
+	if i := slices.IndexFunc(programs, func(p string) bool { return p == "cd" || p == "pushd" }); i >= 0 {
+		return programs[:i]
 	}
 	return programs
 }

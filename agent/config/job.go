@@ -62,6 +62,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.excludeFromWorker()
 	b.excludeAllButOne()
 	b.shippedFiles()
+	b.scriptText()
 	b.shellOptions()
 	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()

@@ -29,6 +29,9 @@ type jobReader struct {
 	serviceEnv  []string                   // variables of the agent that no job inherits, sorted
 	limits      definedLimits
 
+	analyzedScripts memo[scriptUse, analyzedScript]
+	scriptTexts     memo[scriptLanguage, *jobspec.ScriptText]
+
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -118,7 +119,7 @@ var otherLanguages = map[string]string{
 
 // isUnixShell reports whether the value of the key shell is the default or a common shell, and not a program such as python3.
 func isUnixShell(shell string) bool {
-	return shell == "" || slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, path.Base(shell))
+	return shell == "" || shelltext.IsShell(shell)
 }
 
 // interpreterOf returns the program in the #! line of a script, or nil. As on Linux, the rest of the line is one argument.

@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/errortext"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // This file computes api.OpenProblem.Group, by which alerts, status and the dashboard tell errors apart.
@@ -51,7 +52,7 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 		if f.RunID != "" {
 			f.firstLines, f.lastLines = errorLines(v.subject.Name, f.RunID)
 		}
-		texts := []string{f.cause}
+		texts := []string{history.WithoutStop(f.cause)}
 		if f.Kind == api.ConditionFailing {
 			texts = slices.Concat(texts, f.firstLines, f.lastLines) // A stack trace may begin with its error.
 			f.ErrorLine = ErrorLineOf(f.ErrorLine, f.firstLines, f.lastLines)

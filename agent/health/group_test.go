@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // failuresWith returns the verdict on a job that has failed on the hosts h0, h1 and so on, each with one error line.
@@ -62,4 +63,12 @@ func TestStackTracesWithDifferentFirstLinesAreDifferentErrors(t *testing.T) {
 	})
 	problems := lists.Map(v.conditions, func(f condition) Problem { return v.subject.problemOf(&f) })
 	assert.Contains(t, Fold("key", problems, nil, 0).Cause, "[1 host] on h1: exited with code 1: java.lang.OutOfMemoryError")
+}
+
+func TestPlaceOfAFailureDoesNotChangeItsGroup(t *testing.T) {
+	v := failuresWith("", "")
+	stopped := history.Run{ExitCode: new(1), Failure: history.RuleFailure{Rule: history.FailsNonzeroReturn, Stopped: true, Line: 2}}
+	v.conditions[1].cause = stopped.Cause()
+	v.GroupByError(func(_, _ string) (first, last []string) { return nil, []string{"connection refused"} })
+	assert.Equal(t, v.conditions[0].Group, v.conditions[1].Group, "group")
 }

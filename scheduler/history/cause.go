@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -83,6 +84,11 @@ type RuleFailure struct {
 	// NoteHasCause is set if the first of Run.Notes says what has happened: a failed start, a timeout, a lack of memory or a signal.
 	NoteHasCause bool          `json:"noted,omitempty"`
 	Timeout      time.Duration `json:"timeout,omitempty"` // the executionTimeout, if the run has exceeded it
+
+	// Stopped is set if the shell's option -e has ended a command with several statements. Line is the line of the command
+	// or script that has failed, or 0 if the shell cannot tell.
+	Stopped bool `json:"stopped,omitempty"`
+	Line    int  `json:"line,omitempty"`
 }
 
 // exitBrokenPipe is the exit code with which a shell reports that SIGPIPE has ended a program.
@@ -126,5 +132,25 @@ func (r *Run) Explain() (cause string, notes []string) {
 		exit += ", but wrote to standard error; set failsWhen.producesStderr: false to allow that"
 	default:
 	}
-	return exit, r.Notes
+	return exit + r.Failure.stopText(), r.Notes
+}
+
+const stoppedText = "; stopped at its first failure"
+
+// stopText returns the end of a cause that says where the command has stopped, or "".
+func (f RuleFailure) stopText() string {
+	switch {
+	case !f.Stopped:
+		return ""
+	case f.Line == 0:
+		return stoppedText
+	}
+	return fmt.Sprint(stoppedText, ", in line ", f.Line)
+}
+
+// WithoutStop returns a result of Run.Cause without the part that says where the command has stopped. The rest is the same
+// for all jobs that have the same error, whatever the form of their commands and their shells.
+func WithoutStop(cause string) string {
+	cause, _, _ = strings.Cut(cause, stoppedText)
+	return cause
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -15,15 +16,8 @@ type Command struct {
 	Line string   // Line is passed to the shell with -c.
 	Argv []string // Argv is nil unless the command was given as a list.
 
-	Options ShellOptions `json:"-"`
-}
-
-// ShellOptions says how the shell runs a Command.Line. With the zero value, the line runs as written.
-type ShellOptions struct {
-	ErrExit       bool   // The shell is started with -e.
-	Pipefail      bool   // The shell is started with pipefail.
-	NeedsPipefail bool   // The shell must have that option, which the line may also set itself.
-	Line          string // If set, Line replaces Command.Line. It ignores the failures of writers before grep and head.
+	Options shelltext.Options `json:"-"` // how the shell runs Line, or a script without a #! line
+	Script  *ScriptText       `json:"-"` // nil unless Argv names a Script
 }
 
 // Argv returns the arguments and the environment that run the job on this machine, with the variables in env.
@@ -32,7 +26,7 @@ func (j *Job) Argv(env []string) (argv, fullEnv []string) {
 	if c.Argv != nil {
 		return c.Argv, env
 	}
-	return j.shell().Command(cmp.Or(c.Options.Line, c.Line), env)
+	return j.shell().Command(cmp.Or(c.Options.Rewritten, c.Line), env)
 }
 
 // ShellText returns the shell and the options that the job gets on this machine, or "" if the job does not use a shell.
@@ -46,7 +40,7 @@ func (j *Job) ShellText() string {
 
 func (j *Job) shell() run.Shell {
 	o := j.Command.Options
-	shell := run.Shell{Program: j.Shell, ErrExit: o.ErrExit, Pipefail: o.Pipefail}
+	shell := run.Shell{Program: j.Shell, ErrExit: o.ErrExit, Pipefail: o.Pipefail, TellsLine: o.CanStop, ErrTrace: o.CanInheritTrap}
 	if o.NeedsPipefail {
 		return shell.SupportingPipefail()
 	}
@@ -71,14 +65,28 @@ func (c Command) Masked() Command {
 	return c
 }
 
-// Secrets returns the texts to mask in output because they are the passwords of the command's URLs.
+// Secrets returns the texts to mask in output because they are the passwords of URLs in the command or its script.
 func (c Command) Secrets() []string {
-	passwords := sensitive.URLPasswords(c.text())
+	passwords := sensitive.URLPasswords(c.Line + strings.Join(c.Argv, " "))
+	if c.Script != nil {
+		passwords = append(passwords, c.Script.passwords...)
+	}
 	for i, password := range passwords {
 		passwords[i] = run.WithinURL(password)
 	}
 	return passwords
 }
 
-// text returns the line, or else the arguments, because they may contain a line for a shell too.
-func (c Command) text() string { return c.Line + strings.Join(c.Argv, " ") }
+// RequiredVariables returns the sorted names of the variables that the command or its script reads, but neither assigns nor
+// gives a default. Arguments count too, because they may contain a line for a shell.
+func (c Command) RequiredVariables() []string {
+	if c.Argv == nil {
+		return shelltext.RequiredVariables(c.Line)
+	}
+	names := shelltext.MentionedVariables(strings.Join(c.Argv, " "))
+	if c.Script != nil {
+		names = append(names, c.Script.variables...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,11 +1,14 @@
 package jobspec
 
 import (
+	"cmp"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -20,14 +23,33 @@ type Script struct {
 	Rewritten *jobfiles.File `json:"-"`
 }
 
-// rewrittenName is the name of Script.Rewritten, which lies beside the script.
-const rewrittenName = ".yacron2-script"
+// ScriptText holds the results of searching the text of a script, which is too slow to repeat for each run.
+type ScriptText struct{ passwords, variables []string }
 
-// RewrittenScript returns a file with the text of a script whose pipelines have been rewritten; see ShellOptions.Line. The
-// shell gets that text as a file, because every account can see the arguments of a process.
-func RewrittenScript(name, line string) *jobfiles.File {
-	return jobfiles.NewFile(path.Join(path.Dir(name), rewrittenName), []byte(line))
+// NewScriptText searches a text for the passwords of URLs, and a shell script also for the variables that it requires.
+func NewScriptText(text string, isForShell bool) *ScriptText {
+	s := &ScriptText{passwords: sensitive.URLPasswords(text)}
+	if isForShell {
+		s.variables = shelltext.RequiredVariables(text)
+	}
+	return s
 }
+
+// RewrittenScript returns the file that replaces a script in the copy, or nil if the options need no change of its text. The
+// file has the script's own name, and is never sourced, so that the script sees itself as the main program.
+func RewrittenScript(script *jobfiles.File, o shelltext.Options) *jobfiles.File {
+	if !needsSetup(o) && o.Rewritten == "" {
+		return nil
+	}
+	text := cmp.Or(o.Rewritten, string(script.Content))
+	if needsSetup(o) {
+		text = run.SetupCall + text
+	}
+	return jobfiles.NewFile(script.Name, []byte(text))
+}
+
+// needsSetup reports whether a shell with these options may have to run commands of its own first, on any machine.
+func needsSetup(o shelltext.Options) bool { return o.NeedsPipefail || o.CanStop }
 
 // ScriptArgv is Argv for a job whose Script has been copied to file. It starts the interpreter and not the script itself,
 // because the copy may be on a noexec mount.
@@ -38,17 +60,8 @@ func (j *Job) ScriptArgv(file string, env []string) (argv, fullEnv []string) {
 		return slices.Concat(j.Script.Interpreter, arguments), env
 	case run.UsesCmd(j.Shell):
 		return slices.Concat(run.ShellArgv(j.Shell, file), arguments[1:]), env
-	case !j.Command.Options.NeedsPipefail && j.Script.Rewritten == nil:
-		return slices.Concat(j.shell().Words(), arguments), env
 	}
-	// Shell.Command may put commands that set options before the line, so the script is read with the dot command. $0 is
-	// the original script, even if the shell reads the rewritten one.
-	line := `. "$0"`
-	if j.Script.Rewritten != nil {
-		line = `. "${0%/*}/` + rewrittenName + `"`
-	}
-	argv, fullEnv = j.shell().Command(line, env)
-	return slices.Concat(argv[:slices.Index(argv, "-c")+2], arguments), fullEnv
+	return j.shell().Script(arguments, env)
 }
 
 // ScriptPrograms returns the programs that the Script certainly needs: its interpreter, and the program that env looks for.

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -14,6 +13,11 @@ type Shell struct {
 	Program  string // "" is the system's shell
 	ErrExit  bool   // the option -e
 	Pipefail bool
+
+	// TellsLine makes bash write the number of the line at which -e stops it to the file in OutputVariable, after
+	// FailedLinePrefix. A line within a function needs ErrTrace, the option -E. Other shells cannot tell the line.
+	TellsLine, ErrTrace bool
+
 	standsIn bool // Program is bash, and replaces a system shell that lacks pipefail
 }
 
@@ -53,37 +57,22 @@ func (s Shell) Words() []string {
 
 // Command returns the arguments and the environment that run a command line with the variables in env.
 func (s Shell) Command(line string, env []string) (argv, fullEnv []string) {
-	if !s.standsIn {
-		return append(s.Words(), ShellArgv(s.Program, line)[1:]...), env
+	setup, env := s.setup(env)
+	argv = append(s.Words(), ShellArgv(s.Program, setup+line)[1:]...)
+	if s.standsIn {
+		argv = append(argv, systemShell) // $0
 	}
-	// Bash's special variables must behave like ordinary variables, as they do in dash. A variable loses its special meaning,
-	// even if it is read-only, if bash inherits it from the environment and then unsets it.
-	unset := "unset"
-	for name := range strings.FieldsSeq(bashVariables) {
-		if !slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, name+"=") }) {
-			env, unset = append(slices.Clip(env), name+"="), unset+" "+name
-		}
-	}
-	return append(s.Words(), "-c", unset+"; "+dashEcho+dashPrintf+line, systemShell), env
+	return argv, env
 }
 
-// These texts make bash behave like dash. They have no newline, so that errors in the command keep their line numbers.
-const (
-	bashVariables = "BASH BASHPID BASH_VERSION DIRSTACK EPOCHREALTIME EPOCHSECONDS EUID FUNCNAME GROUPS HISTCMD HOSTTYPE " +
-		"LINENO MACHTYPE OSTYPE RANDOM SECONDS SRANDOM UID"
-
-	// untraced keeps the rest of a function out of the output of set -x.
-	untraced = `{ local - && set +x; } 2>/dev/null; `
-
-	// The echo of dash has only the option -n, and expands backslashes as printf %b does. Bash knows more escape sequences, so
-	// a text that contains one of them is printed by dash. The text is passed through a pipe, because it may be too long for
-	// an argument.
-	dashEcho = `echo() { ` + untraced + `local IFS=' ' format='%b\n'; [ "${1-}" != -n ] || { format=%b; shift; }; case $* in *\\[xuUE]*) ` +
-		`builtin printf %s. "$*" | /bin/sh -c 'text=$(/bin/cat); printf "$0" "${text%.}"' "$format";; *) builtin printf "$format" "$*";; esac; }; `
-
-	// dashPrintf calls the printf of dash for the formats that the two shells treat differently.
-	dashPrintf = `printf() { ` + untraced + `case ${1-} in *\\[xuUE\"\'?]* | *%b*) /bin/sh -c 'printf "$@"' "$0" "$@";; *) builtin printf "$@";; esac; }; `
-)
+// Script returns the arguments and the environment that run a script. arguments begins with the path of the script.
+func (s Shell) Script(arguments, env []string) (argv, fullEnv []string) {
+	setup, env := s.setup(env)
+	if setup != "" {
+		env = append(slices.Clip(env), setupVariable+"=unset "+setupVariable+"; "+setup)
+	}
+	return append(s.Words(), arguments...), env
+}
 
 // knownPipefail is the result of systemShellHasPipefail, once the shell has answered.
 var knownPipefail atomic.Pointer[bool]

@@ -3,6 +3,7 @@ package run
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -36,4 +37,41 @@ func TestBashStandsInForDash(t *testing.T) {
 		spec.Argv, spec.Env = Shell{Program: "/bin/bash", Pipefail: true, standsIn: true}.Command(line, spec.Env)
 		assert.Equal(t, want, finish(t, Start(spec)).Stdout.Text, "output of %s", line)
 	}
+}
+
+func TestBashTellsTheLineOfAFailure(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"true\nfalse\ntrue":                     "2",
+		"true\nx=$(\nfalse)":                    "3",
+		"f() {\nfalse\n}\nf":                    "2",
+		"true\necho a >/dev/full":               "2",
+		"true\nprintf a >/dev/full":             "2",
+		"trap false EXIT\nfalse":                "2",
+		"set +e\nfalse\nset -e\nfalse":          "4",
+		"(false) & wait\nfalse || true\nexit 1": "",
+		"true\necho false >lib\n. ./lib":        "",
+	} {
+		for _, standsIn := range []bool{false, true} {
+			spec := shell("")
+			spec.Dir = t.TempDir()
+			file := filepath.Join(spec.Dir, "values")
+			require.NoError(t, os.WriteFile(file, nil, 0o600))
+			bash := Shell{Program: "/bin/bash", ErrExit: true, TellsLine: true, ErrTrace: true, standsIn: standsIn}
+			spec.Argv, spec.Env = bash.Command(text, append(spec.Env, OutputVariable+"="+file))
+			assert.Equal(t, 1, finish(t, Start(spec)).ExitCode, "exit code of %q", text)
+			told, err := os.ReadFile(file)
+			require.NoError(t, err)
+			assert.Equal(t, want, strings.TrimSpace(strings.TrimPrefix(string(told), FailedLinePrefix)), "line of %q; stands in: %t", text, standsIn)
+		}
+	}
+}
+
+func TestScriptRunsItsSetupWithoutPassingItOn(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "script")
+	require.NoError(t, os.WriteFile(file, []byte(SetupCall+`echo "a\tb[$UID]"; env | grep -c `+setupVariable), 0o600))
+	spec := shell("")
+	spec.Argv, spec.Env = Shell{Program: "/bin/bash", standsIn: true}.Script([]string{file}, spec.Env)
+	assert.Equal(t, "a\tb[]\n0\n", finish(t, Start(spec)).Stdout.Text)
 }

@@ -5,6 +5,7 @@
 package valuefile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -22,7 +24,7 @@ import (
 )
 
 // Variable is the environment variable that has the path of the file.
-const Variable = "YACRON2_OUTPUT"
+const Variable = run.OutputVariable
 
 const (
 	dirPrefix = "yacron2-values-"
@@ -99,8 +101,31 @@ func Read(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("$%s cannot be read: %w", Variable, err)
 	}
+	text, _ = cutFailedLine(text)
 	return parse(text)
 }
+
+// FailedLine returns the number of the line at which -e has stopped the run's shell, or 0 if the shell has not written one
+// to the file. path may also come from CreateUnread.
+func FailedLine(path string) int {
+	text, _ := readfile.Within(path, func() ([]byte, error) { return readText(path) }) // The number is optional.
+	_, line := cutFailedLine(text)
+	return line
+}
+
+// cutFailedLine separates what the job has written from the number that its shell has added.
+func cutFailedLine(text []byte) (rest []byte, line int) {
+	before, after, _ := bytes.Cut(text, []byte(run.FailedLinePrefix))
+	number, after, _ := bytes.Cut(after, []byte("\n"))
+	line, err := strconv.Atoi(string(number))
+	if err != nil || line < 0 || len(number) > maxLineDigits {
+		return text, 0
+	}
+	return slices.Concat(before, after), line
+}
+
+// maxLineDigits is enough for the lines of the largest script.
+const maxLineDigits = 8
 
 var errNotRegular = errors.New("it was replaced by something other than a regular file")
 
@@ -117,7 +142,7 @@ func readText(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, errNotRegular
 	}
-	return io.ReadAll(io.LimitReader(file, history.MaxValues+1))
+	return io.ReadAll(io.LimitReader(file, int64(history.MaxValues+len(run.FailedLinePrefix)+maxLineDigits+len("\n")+1)))
 }
 
 const (

@@ -8,6 +8,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 func newFile(t *testing.T) string {
@@ -64,4 +67,24 @@ func TestRemoveOthers(t *testing.T) {
 	assert.DirExists(t, unrelated, "an unrelated directory")
 	_, err = Read(left)
 	assert.EqualError(t, err, "$YACRON2_OUTPUT was removed", "the leftover")
+}
+
+func TestFailedLineIsNotAValue(t *testing.T) {
+	longest := strings.Repeat("x", history.MaxValues-len("A=")-6)
+	for text, want := range map[string]struct {
+		values map[string]string
+		line   int
+	}{
+		"A=1\n": {map[string]string{"A": "1"}, 0},
+		"A=1\n" + run.FailedLinePrefix + "12\nB=2\n":        {map[string]string{"A": "1", "B": "2"}, 12},
+		"A=" + longest + run.FailedLinePrefix + "1234567\n": {map[string]string{"A": longest}, 1234567},
+	} {
+		path := newFile(t)
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		values, err := Read(path)
+		require.NoError(t, err)
+		assert.Equal(t, want.values, values, "values")
+		assert.Equal(t, want.line, FailedLine(path), "line")
+	}
+	assert.Zero(t, FailedLine(Unavailable), "line without a file")
 }

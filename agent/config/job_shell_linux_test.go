@@ -17,6 +17,8 @@ import (
 	"go.yaml.in/yaml/v4"
 	"mvdan.cc/sh/v3/syntax"
 
+	"github.com/yacron2/yacron2/scheduler/jobfiles"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -49,21 +51,26 @@ func effectsOf(t *testing.T, argv, env []string) effects {
 }
 
 // assertSameEffects compares the runs in the system's shell, in bash and in BusyBox. On Debian, the system's shell is dash,
-// for which bash may stand in. It returns the exit code.
+// for which bash may stand in. The job has the text once as its command and once as its script. It returns the exit code.
 func assertSameEffects(t *testing.T, script, path string) (exitCode int) {
 	t.Helper()
-	busyBox := filepath.Join(t.TempDir(), "sh")
+	dir := t.TempDir()
+	busyBox, file := filepath.Join(dir, "sh"), filepath.Join(dir, "script")
 	require.NoError(t, os.Symlink(testutil.Program(t, "busybox", "busybox"), busyBox))
 	options := mustLoad(t, testHost{}, yamlFile(oneJob("name: a, schedule: manual, command: "+strconv.Quote(script)))).Jobs[0].Command.Options
+	written := jobfiles.NewFile("script", []byte(script))
+	require.NoError(t, os.WriteFile(file, cmp.Or(jobspec.RewrittenScript(written, options), written).Content, 0o600))
 	for _, program := range []string{"/bin/sh", "/bin/bash", busyBox} {
-		shell := run.Shell{Program: program, ErrExit: options.ErrExit, Pipefail: options.Pipefail}
+		shell := run.Shell{Program: program, ErrExit: options.ErrExit, Pipefail: options.Pipefail, TellsLine: options.CanStop, ErrTrace: options.CanInheritTrap}
 		if options.NeedsPipefail && program != busyBox {
 			shell = shell.SupportingPipefail()
 		}
 		env := []string{"PATH=" + path, "YACRON2_OUTPUT=values"}
 		plain := effectsOf(t, []string{program, "-c", script}, env)
-		argv, env := shell.Command(cmp.Or(options.Line, script), env)
-		assert.Equal(t, plain, effectsOf(t, argv, env), "effects in %s of:\n%s", program, script)
+		argv, fullEnv := shell.Command(cmp.Or(options.Rewritten, script), env)
+		assert.Equal(t, plain, effectsOf(t, argv, fullEnv), "effects in %s of the command:\n%s", program, script)
+		argv, fullEnv = shell.Script([]string{file}, env)
+		assert.Equal(t, plain, effectsOf(t, argv, fullEnv), "effects in %s of the script:\n%s", program, script)
 		exitCode = plain.ExitCode
 	}
 	return exitCode
@@ -87,8 +94,28 @@ func TestWrittenScriptsKeepTheirEffects(t *testing.T) {
 		"cat <<-END\n\té\n\t$(yes | head -n 1) `yes | head -n 1`\n\tEND",
 		`time yes | head -n 1`,
 		`echo 'a | head' "a | head" # a | head`,
+		`set -e; (exit 7) || echo "code $?" | grep code`,
+		`sleep 9 >&- & [ -z "$BASH" ] || { jobs | grep -c sleep; jobs -p | cat | grep -c .; }; kill $!`, // dash lists no jobs in a pipeline.
+		`if seq 50000 | zgrep -qx 7; then exit 3; fi; echo again >charged`,
+		`if (seq 3; exit 9) | grep -v 1; then echo found; fi; ! (seq 3; exit 9) | grep -v 1 || echo found`,
+		`f() { false; echo reached; }; f | grep reached; name=f; $name | head`,
+		`echo 'f() { false; echo reached; }' >lib; . ./lib; f | head`,
+		"trap 'echo \"code $?\"' EXIT; (trap 'echo inner' 0)&&echo \"`trap 'echo quoted' EXIT`\"; exit 3",
+		`env | grep -c -i yacron2_; f() { return 3; }; f || echo "code $?"; ! f`,
 	} {
+		assertSameEffects(t, script+"\n:", "/usr/bin:/bin")
 		assertSameEffects(t, script+"\n: | :", "/usr/bin:/bin") // The last line makes the script need pipefail.
+	}
+}
+
+func TestListsKeepTheirEffects(t *testing.T) {
+	t.Parallel()
+	for _, script := range []string{
+		`echo 'X=$(false); Y=1' >vars && . ./vars && echo "work $Y"`,
+		`eval 'false; echo reached' && yes | head -n 1 || echo failed`,
+		`seq 3 | cat && yes | grep -q y && false || exit 3`,
+	} {
+		assertSameEffects(t, script, "/usr/bin:/bin")
 	}
 }
 
@@ -120,11 +147,12 @@ func (g *scriptGenerator) writer() string {
 }
 
 func (g *scriptGenerator) test() string {
-	return g.pick("", "! ") + g.writer() + g.pick("grep -q 1", "grep -qx 1", "grep -q absent", "grep -m 1 1", "grep -c absent")
+	return g.pick("", "! ") + g.writer() + g.pick("grep -q 1", "grep -qx 1", "grep -q absent", "grep -m 1 1", "grep -c absent", "zgrep -q 1", "grep -vq 1")
 }
 
 func (g *scriptGenerator) output() string {
-	return g.pick(g.writer()+"head -n 1", g.writer()+"grep 1 | sed -n 1p | head", "seq 40000 | cksum", `echo 'a\tb \u0022' | cat`)
+	return g.pick(g.writer()+"head -n 1", g.writer()+"grep 1 | sed -n 1p | head", "seq 40000 | cksum", `echo 'a\tb \u0022' | cat`,
+		"seq 3 | grep -v 2")
 }
 
 func (g *scriptGenerator) statements(depth int) string {
@@ -140,6 +168,9 @@ func (g *scriptGenerator) statement(depth int) string {
 			g.output()+" >>"+name,
 			g.test()+" && echo yes || echo no",
 			g.test()+` || echo "code $?"`,
+			g.test()+` || echo "code $?" | head`,
+			"if "+g.writer()+"grep -v 2 >/dev/null; then echo yes; fi",
+			"(trap 'echo "+name+"' EXIT; "+g.output()+")",
 			name+"=$( "+g.output()+`); echo "$`+name+`"`,
 			name+"=`"+g.writer()+"head -n 1`; echo $"+name,
 			name+"() { "+g.test()+"; }; if "+name+"; then echo yes; fi",
@@ -195,14 +226,52 @@ func TestCommandsOfTheManualKeepTheirEffects(t *testing.T) {
 
 func TestCommandThatCannotBeParsed(t *testing.T) {
 	for line, cause := range map[string]string{
-		"a | b 'unclosed": "1:7: reached EOF",
-		"a | " + strings.Repeat("b", maxParsedCommand): "longer than 32 KiB",
+		"a | b 'unclosed":                     "1:7: reached EOF",
+		"a | " + strings.Repeat("{ ", 20_000): "nesting is deeper",
 	} {
 		all, diags := Define(Sources{Inline: []Inline{{"a.yaml", oneJob("name: a, schedule: manual, command: " + strconv.Quote(line))}}})
 		require.Len(t, diags, 1, "diagnostics")
 		assert.Equal(t, Warning, diags[0].Severity, "severity")
 		assert.Contains(t, diags[0].Message, cause, "message")
 		assert.Equal(t, "/bin/sh -e", all[0].Job.ShellText(), "shell")
+	}
+}
+
+func TestFindingsAboutShellText(t *testing.T) {
+	for _, c := range []struct {
+		text     string
+		severity Severity
+		message  string
+	}{
+		{"check\nif [ $? != 0 ]; then restart; fi", Warning, "$? is always 0 in line 2 of the "},
+		{"upload 2>&1 | grep -v Progress\nrm file", Note, "the grep -v in line 1 of the "},
+	} {
+		for key, value := range map[string]string{"command": strconv.Quote(c.text), "script": "a.sh"} {
+			dir := directoryWith(t, map[string]string{"a.yaml": oneJob("name: a, schedule: manual, " + key + ": " + value), "a.sh": c.text})
+			_, diags := Load(Sources{Host: testHost{}, Dirs: []string{dir}})
+			require.Len(t, diags, 1, "diagnostics for the %s %q", key, c.text)
+			assert.Equal(t, c.severity, diags[0].Severity, "severity for the %s %q", key, c.text)
+			assert.Contains(t, diags[0].Message, c.message+key, "message")
+		}
+	}
+}
+
+func TestTextOfAScriptIsSearched(t *testing.T) {
+	const text = "load pg://app:long-password@db $KEY\n"
+	for _, c := range []struct {
+		script, keys string
+		variables    []string
+	}{
+		{text, "", []string{"KEY"}},
+		{"#!/bin/sh\n" + text + "\x00$BINARY", "", []string{"KEY"}},
+		{"#!/usr/bin/env -S bash -eu\n" + text, "", []string{"KEY"}},
+		{"#!/usr/bin/perl\n" + text, "", nil},
+		{text, ", shell: perl", nil},
+	} {
+		dir := directoryWith(t, map[string]string{"a.yaml": oneJob("name: a, schedule: manual, script: load" + c.keys), "load": c.script})
+		command := loadDirectory(t, dir).Jobs[0].Command
+		assert.Equal(t, c.variables, command.RequiredVariables(), "variables of %q%s", c.script, c.keys)
+		assert.Equal(t, []string{"long-password"}, command.Secrets(), "secrets of %q%s", c.script, c.keys)
 	}
 }
 
