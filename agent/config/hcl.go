@@ -351,7 +351,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	case *hclsyntax.ObjectConsExpr:
 		return c.object(e, k, at)
 	case *hclsyntax.FunctionCallExpr:
-		if k.kind == secretKind {
+		if k.kind == secretKind || k.listsSecrets() {
 			return c.source(e, at)
 		}
 		return c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")

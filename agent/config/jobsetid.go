@@ -328,6 +328,9 @@ func canonicalHook(h *report.Hooks) *canonicalHooks {
 			c.Services[name] = []string{secretSource(chat.URL)}
 		}
 	}
+	for _, source := range h.URLs {
+		c.Services["urls"] = append(c.Services["urls"], secretSource(source))
+	}
 	if n := h.Ntfy; n != nil {
 		c.Services["ntfy"] = []string{secretSource(n.URL), secretSource(n.Token)}
 	}

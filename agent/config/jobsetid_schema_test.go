@@ -31,6 +31,7 @@ var keyValues = map[string][]string{
 	"parameters.from":      {`"first"`, `"second"`},
 	"parameters.pattern":   {`"1"`, `"1+"`},
 	"parameters.values":    {`["1"]`, `["1", "2"]`},
+	"report.urls":          {`[{"fromEnvVar": "A"}]`, `[{"fromEnvVar": "B"}]`},
 	"report.sentry.level":  {`"info"`, `"fatal"`},
 	"report.pagerduty.url": {`"https://a.example"`, `"https://b.example"`},
 }
@@ -122,7 +123,7 @@ func keysAlong(path string) (keys []*field) {
 // holdsValue reports whether the last of the keys has a value of its own. A secret counts as one value.
 func holdsValue(keys []*field) bool {
 	last := len(keys) - 1
-	if last > 0 && keys[last-1].kind == secretKind {
+	if last > 0 && (keys[last-1].kind == secretKind || keys[last-1].listsSecrets()) {
 		return false
 	}
 	if keys[last].kind == listKind {

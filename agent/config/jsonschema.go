@@ -113,6 +113,9 @@ func (w schemaWriter) value(f *field) jsonObject {
 	case anyKind:
 		return jsonObject{}
 	case mapKind, secretKind:
+		if f.plain {
+			return anyOf(w.mapping(f), jsonObject{"type": "string"})
+		}
 		return w.mapping(f)
 	case freeMapKind:
 		return jsonObject{"type": "object", "additionalProperties": w.value(cmp.Or(f.elem, text("")))}
@@ -128,7 +131,7 @@ func (w schemaWriter) value(f *field) jsonObject {
 		if f.pairs {
 			return anyOf(w.list(f), w.variables(f))
 		}
-		if f.takesScalar() {
+		if f.takesScalar() || f.listsSecrets() {
 			return anyOf(w.list(f), w.value(f.elem))
 		}
 		return w.list(f)

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ func (d *decoder) hooks(key string, n *node) *report.Hooks {
 // receivers reads the value of report. key is its path, with a trailing dot.
 func (d *decoder) receivers(key string, r *node) *report.Hooks {
 	h := report.Hooks{
+		URLs:      d.urls(key+"urls", r.get("urls")),
 		Mail:      d.mail(r, key+"mail"),
 		Sentry:    receiver(d, r, reportKeys, key+"sentry", d.sentry),
 		Shell:     d.shellReport(r, key+"shell"),
@@ -35,7 +37,7 @@ func (d *decoder) receivers(key string, r *node) *report.Hooks {
 		Ntfy:      receiver(d, r, reportKeys, key+"ntfy", d.ntfy),
 		PagerDuty: receiver[report.PagerDuty](d, r, reportKeys, key+"pagerduty", nil),
 	}
-	if h == (report.Hooks{}) {
+	if reflect.ValueOf(h).IsZero() {
 		return nil
 	}
 	d.overlay(r, reportKeys, key, &h) // of plain values, there is only group
@@ -69,6 +71,17 @@ func receiver[T any](d *decoder, parent *node, schema *field, key string, check 
 		return nil
 	}
 	return r
+}
+
+// urls reads the receivers that are given as URLs. As with other receivers, a secret without a source is ignored.
+func (d *decoder) urls(key string, n *node) (urls []Secret) {
+	for _, item := range n.elements() {
+		d.disk.warnIfPublic(item.get("fromFile"), key, item.str("fromFile"), true)
+		if source := secretOf(item); source.IsSet() {
+			urls = append(urls, source)
+		}
+	}
+	return urls
 }
 
 func isHTTP(address string) bool {

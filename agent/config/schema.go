@@ -65,6 +65,7 @@ type field struct {
 	block, label string
 	pairs        bool // a list of {key, value} that is merged by key, and that may be written as a mapping
 	whole        bool // of durationKind: without fractions of a second
+	plain        bool // of secretKind: a string stands for a mapping with that value
 
 	info bool // the value is only shown to people, and does not affect what a job does
 
@@ -167,6 +168,7 @@ func (f *field) neverQuoted() *field            { f.unquoted = true; return f }
 func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; return f }
 func (f *field) asPairs() *field                { f.pairs, f.block = true, f.hclName; return f }
 func (f *field) wholeSeconds() *field           { f.whole = true; return f }
+func (f *field) orPlain() *field                { f.plain = true; return f }
 func (f *field) knownAs(names ...string) *field { f.aliases = names; return f }
 func (f *field) or(text string) *field          { f.fallback = &text; return f }
 func (f *field) orEmpty() *field                { f.empty = true; return f }
@@ -314,6 +316,9 @@ func (f *field) noun() string {
 	}
 	if f.pairs {
 		return "a mapping or a list"
+	}
+	if f.plain {
+		return "a URL or a mapping"
 	}
 	if f.whole {
 		return "a duration in whole seconds, such as 15 or 2m"

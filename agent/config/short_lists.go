@@ -5,11 +5,19 @@ import (
 	"strings"
 )
 
-// listed returns n with a list in place of each short form of a list: a single scalar, or a mapping of variables. It
-// copies the nodes that it changes, because YAML anchors may share them.
+// listed returns n with a list in place of each short form of a list: a single scalar or secret, or a mapping of variables.
+// It also expands a secret that is written as a string. It copies the nodes that it changes, because YAML anchors may
+// share them.
 func listed(n *node, f *field) *node {
 	if f == nil || n.bad || n.repeated {
 		return n
+	}
+	hasText := n.kind == scalar && n.text != "" && !n.null
+	if f.plain && hasText {
+		return mappingOf(n.pos, entry{"value", n.pos, n})
+	}
+	if f.listsSecrets() && (hasText || n.kind == mapping) {
+		return &node{kind: list, pos: n.pos, items: []*node{listed(n, f.elem)}}
 	}
 	if n.kind == scalar {
 		if f.takesScalar() && !mayMeanList(n.text) {
@@ -44,6 +52,9 @@ func listed(n *node, f *field) *node {
 func (f *field) takesScalar() bool {
 	return f.kind == listKind && f.elem.kind != anyKind && f.elem.nodeKind() == scalar
 }
+
+// listsSecrets reports whether the field is a list of secrets, for which one secret may be written.
+func (f *field) listsSecrets() bool { return f.kind == listKind && f.elem.kind == secretKind }
 
 // mayMeanList reports whether a scalar is probably meant as no element, or as several. The checker refuses it.
 func mayMeanList(text string) bool {

@@ -9,6 +9,9 @@ import (
 // Hooks configures where a result is reported. Reporters that are nil or lack a required setting are
 // skipped.
 type Hooks struct {
+	// URLs are receivers whose service follows from the URL, which is read at each delivery.
+	URLs []Secret
+
 	Mail    *Mail
 	Sentry  *Sentry
 	Shell   *Shell
