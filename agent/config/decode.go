@@ -21,7 +21,9 @@ type decoder struct {
 	host          *hostCache
 	checkTemplate func(text string) error // see Sources
 	checkTLS      CheckTLS
+	trial         bool // see Sources
 	templates     memo[string, *string]
+	checkedURLs   memo[Secret, struct{}]
 	values        map[*node]any // see shared
 }
 

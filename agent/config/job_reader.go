@@ -19,7 +19,6 @@ type jobReader struct {
 	cfg         *Config                    // the result so far
 	nodeName    string                     // see Sources
 	dataDir     string                     // see Sources
-	trial       bool                       // see Sources
 	starting    bool                       // see Sources
 	onlyJob     string                     // see Sources
 	defaultJob  jobspec.Job                // with the built-in defaults

@@ -197,7 +197,7 @@ func exceptCodes() *field {
 
 // reportKeys is what every hook may hold.
 var reportKeys = object("report",
-	listOf("urls", secret("").orPlain()).newIn("0.13").absent("none").doc("sends to the service that each [URL](receivers.md) names. A URL may be written as a plain string"),
+	listOf("urls", secret("").orPlain()).newIn("0.13").limits("at most 10").absent("none").doc("sends to the service that each [URL](receivers.md#urls) names. A URL may be written as a plain string"),
 	object("mail",
 		text("from").need().limits("empty disables mail").doc("sender"),
 		text("to").need().limits("empty disables mail").doc("recipients, separated by commas"),

@@ -148,10 +148,10 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}, listed: map[string]bool{}}
 	disk.patternDirs = map[string]bool{}
 	disk.staged = sources.Staged
-	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
+	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, trial: sources.Trial, values: map[*node]any{}}
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
-		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
+		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, starting: sources.Starting,
 		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, checkedLimits: map[string]bool{},
 		mailedEntries: map[pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),

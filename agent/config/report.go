@@ -73,17 +73,6 @@ func receiver[T any](d *decoder, parent *node, schema *field, key string, check 
 	return r
 }
 
-// urls reads the receivers that are given as URLs. As with other receivers, a secret without a source is ignored.
-func (d *decoder) urls(key string, n *node) (urls []Secret) {
-	for _, item := range n.elements() {
-		d.disk.warnIfPublic(item.get("fromFile"), key, item.str("fromFile"), true)
-		if source := secretOf(item); source.IsSet() {
-			urls = append(urls, source)
-		}
-	}
-	return urls
-}
-
 func isHTTP(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""

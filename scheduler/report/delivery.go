@@ -36,6 +36,9 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 	if h == nil {
 		return nil
 	}
+	for i, source := range h.URLs {
+		all = append(all, urlDelivery(i, source))
+	}
 	if m := h.Mail; m != nil {
 		all = append(all, delivery{kind: "mail", queueKey: m.address(), group: m.receiver(), sources: m.secrets(), prepare: m.prepare})
 	}

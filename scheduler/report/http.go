@@ -44,10 +44,9 @@ type httpRequest struct {
 
 // httpSender returns a sender whose answer is the status and the beginning of the body.
 func (o *outgoing) httpSender(q httpRequest) sender {
-	q.repeatable = q.repeatable || o.report.Hook == OnProblem // a duplicate is better than a lost alert
+	q.repeatable = q.repeatable || o.prefersDuplicate()
 	return func(ctx context.Context) (string, error) {
-		slowTimeout := min(time.Duration(o.unanswered)*slowTimeoutStep, maxSlowTimeout)
-		ctx, cancel := context.WithTimeout(ctx, max(cmp.Or(q.timeout, httpTimeout), slowTimeout))
+		ctx, cancel := context.WithTimeout(ctx, o.timeout(cmp.Or(q.timeout, httpTimeout)))
 		defer cancel()
 		req, err := o.newRequest(ctx, q)
 		if err != nil {
@@ -58,14 +57,27 @@ func (o *outgoing) httpSender(q httpRequest) sender {
 			return "", err
 		}
 		defer resp.Body.Close()
-		text := ""
+		answer := resp.Status
 		if resp.StatusCode >= 300 || o.wantAnswer {
-			data, _ := io.ReadAll(io.LimitReader(resp.Body, utf8.UTFMax*maxAnswer)) // a partial body is useful too
-			text = first(string(data), maxAnswer)
+			answer = readAnswer(resp)
 		}
-		answer := strings.TrimSuffix(resp.Status+": "+strings.TrimSpace(text), ": ")
 		return answer, q.refusal(resp, answer)
 	}
+}
+
+// prefersDuplicate reports whether the report is an alert, for which a duplicate is better than a loss.
+func (o *outgoing) prefersDuplicate() bool { return o.report.Hook == OnProblem }
+
+// timeout returns the time limit of the next attempt, which is longer than usual after unanswered attempts.
+func (o *outgoing) timeout(usual time.Duration) time.Duration {
+	return max(usual, min(time.Duration(o.unanswered)*slowTimeoutStep, maxSlowTimeout))
+}
+
+// readAnswer returns the status of a response and the beginning of its body.
+func readAnswer(resp *http.Response) string {
+	data, _ := io.ReadAll(io.LimitReader(resp.Body, utf8.UTFMax*maxAnswer)) // a partial body is useful too
+	text := strings.TrimSpace(first(string(data), maxAnswer))
+	return strings.TrimSuffix(resp.Status+": "+text, ": ")
 }
 
 func (o *outgoing) newRequest(ctx context.Context, q httpRequest) (*http.Request, error) {
@@ -117,7 +129,9 @@ func (r *Reporter) exchange(req *http.Request, repeatable bool) (*http.Response,
 		resp.Body.Close()
 		req = req.Clone(req.Context())
 		req.URL = next
-		req.Body, _ = req.GetBody() // the body is a string
+		if req.GetBody != nil {
+			req.Body, _ = req.GetBody() // the body is in memory
+		}
 	}
 }
 

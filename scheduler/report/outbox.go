@@ -34,7 +34,7 @@ type Tracker interface {
 	Needs(receiver string) bool
 	// Accepted records that a receiver has accepted the report.
 	Accepted(receiver string)
-	// PartlyAccepted records that a mail has reached some recipients, and is still being retried for the others.
+	// PartlyAccepted records that a message has reached some recipients, and is still being retried for the others.
 	PartlyAccepted()
 	// TimedOut records that the report must not be repeated to a receiver, although it may not have arrived.
 	TimedOut(receiver string)
@@ -251,7 +251,7 @@ func (m *problemMessage) try() bool {
 	return true
 }
 
-// sendOnce renders the message again for each attempt, so that a corrected secret takes effect. The exception is a mail
+// sendOnce renders the message again for each attempt, so that a corrected secret takes effect. The exception is a message
 // that some recipients have received, because its sender knows the remaining ones.
 func (m *problemMessage) sendOnce() error {
 	if m.send == nil || !m.partlyAccepted {

@@ -48,7 +48,7 @@ type outgoing struct {
 	unanswered     int  // attempts of OnProblem whose request was sent completely, but not answered
 	lacksSecret    bool // a source could not be read
 	timedOut       bool // a command has timed out; it may have had an effect, so it must not be repeated
-	partlyAccepted bool // a mail has reached at least one of its recipients
+	partlyAccepted bool // the message has reached at least one of its recipients
 }
 
 // render resolves the secrets and prepares the report.

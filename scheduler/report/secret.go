@@ -117,6 +117,9 @@ func newRedactor(secrets ...string) *strings.Replacer {
 		for _, values := range u.Query() {
 			for _, v := range values {
 				add(v)
+				for item := range strings.SplitSeq(v, ",") { // such as a recipient
+					add(item)
+				}
 			}
 		}
 	}

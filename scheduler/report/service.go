@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
 	"path"
@@ -34,6 +35,24 @@ func newMessage(o *outgoing) (*message, error) {
 
 // bodyWithin returns the body, shortened to about limit bytes.
 func (m *message) bodyWithin(limit int) string { return m.report.shortener("", m.body)(limit) }
+
+// title returns the subject, shortened for the title of a message.
+func (m *message) title() string { return first(m.subject, maxTitle) }
+
+// within returns a text of at most limit bytes. It consists of what format makes of the shortened body, and the link.
+func (m *message) within(limit int, format func(body string) string) string {
+	link := ""
+	if m.report.URL != "" && len(m.report.URL) < limit/4 { // a long job name can fill the message
+		link = "\n" + m.report.URL
+	}
+	fits := func(text string) bool { return len(text) <= limit }
+	return fit(m.bodyWithin, limit, fits, func(body string) string { return format(body) + link })
+}
+
+// belowTitle returns the plain text for a service that shows the title separately. The text is never empty.
+func (m *message) belowTitle(limit int) string {
+	return m.within(limit, func(body string) string { return cmp.Or(body, m.title()) })
+}
 
 // service returns the delivery to a receiver with its own JSON format. The first key identifies the
 // destination.
@@ -75,26 +94,39 @@ func slackMessage(m *message) (httpRequest, error) {
 	if m.node != "" {
 		blocks = append(blocks, object{"type": "context", "elements": []object{plain("Node: "+m.node, maxSlackText)}})
 	}
-	escapedSubject := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
-	return httpRequest{url: m.secrets[0], body: encode(object{"text": escapedSubject, "blocks": blocks})}, nil
+	return httpRequest{url: m.secrets[0], body: encode(object{"text": slackEscapes.Replace(m.subject), "blocks": blocks})}, nil
 }
 
-// discordMessage shows the subject in bold and the body as code. Mentions are disabled.
-func discordMessage(m *message) (httpRequest, error) {
-	const noPreviews = 1 << 2 // the flag of messages whose links have no previews
-	subject := "**" + punctuation().ReplaceAllString(first(m.subject, maxTitle), `\$0`) + "**"
+var slackEscapes = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+// markdownBold returns a line of text in bold, with its own markup escaped.
+func markdownBold(text string) string {
+	return "**" + punctuation().ReplaceAllString(text, `\$0`) + "**"
+}
+
+// codeBlock returns a text as code in Markdown, beginning on a new line. It returns "" for an empty text.
+func codeBlock(text string) string {
+	if text == "" {
+		return ""
+	}
+	// A zero-width space prevents three backticks from closing the code block.
+	return "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```"
+}
+
+// discordContent shows the subject in bold and the body as code.
+func discordContent(m *message) string {
+	subject := markdownBold(m.title())
 	if link := m.report.URL; link != "" && len(subject)+len(link) < maxDiscord-100 { // a long job name can fill the message
 		subject += "\n<" + link + ">"
 	}
-	content := fit(m.bodyWithin, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
-		func(text string) string {
-			if text == "" {
-				return subject
-			}
-			// A zero-width space prevents three backticks from closing the code block.
-			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```"
-		})
-	body := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
+	fits := func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord }
+	return fit(m.bodyWithin, maxDiscord, fits, func(text string) string { return subject + codeBlock(text) })
+}
+
+// discordMessage posts to a webhook, with mentions disabled.
+func discordMessage(m *message) (httpRequest, error) {
+	const noPreviews = 1 << 2 // the flag of messages whose links have no previews
+	body := encode(object{"content": discordContent(m), "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
 	hook, err := url.Parse(m.secrets[0])
 	if err != nil {
 		return httpRequest{}, errors.New("the url is not valid") // the original error would reveal the secret URL
@@ -140,7 +172,7 @@ func ntfyMessage(m *message) (httpRequest, error) {
 		priority, tag = ntfyDefault, "white_check_mark"
 	}
 	body := fit(m.bodyWithin, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
-		post := object{"topic": topic, "title": first(m.subject, maxTitle), "message": text, "priority": priority, "tags": []string{tag}}
+		post := object{"topic": topic, "title": m.title(), "message": text, "priority": priority, "tags": []string{tag}}
 		if m.report.URL != "" {
 			post["click"] = m.report.URL
 		}
