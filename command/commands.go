@@ -148,7 +148,7 @@ func Run(args []string, env Env) int {
 		}
 	}
 	if name := program.Subcommand(); !completes && name != "" && program.Commands[name] == nil {
-		return root.report(usagef("unknown command %q%s", name, suggestCommand(all, "", name)))
+		return root.report(unknownCommand(all, name))
 	}
 	code, err := program.Run()
 	if err != nil {

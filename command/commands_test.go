@@ -80,6 +80,7 @@ func TestMisuse(t *testing.T) {
 	}{
 		{[]string{"memebrs"}, `unknown command "memebrs", did you mean "members"?`},
 		{[]string{"help", "memebrs"}, `unknown command "memebrs", did you mean "members"?`},
+		{[]string{"import"}, "crontabs need no conversion"},
 		{[]string{"entirely-else"}, `unknown command "entirely-else"` + "\n"},
 		{[]string{"tls", "ca", "creat"}, `yacron2 tls ca has no subcommand "creat", did you mean "create"?`},
 		{[]string{"members", "-addresss=x"}, "unknown option -addresss, did you mean -address?"},

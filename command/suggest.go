@@ -54,6 +54,26 @@ var commandGuesses = map[string][]string{
 	"unpause":        {"resume"},
 }
 
+// commandAdvice has hints for names of commands that people expect, and for which no single command does the same.
+var commandAdvice = map[string]string{
+	"at":      `to run a job once, add the year to its schedule: "30 14 24 6 * 2040" is 14:30 on 24 June 2040`,
+	"convert": crontabAdvice,
+	"extend":  "the time limit of a run cannot be changed once the run has started",
+	"import":  crontabAdvice,
+	"init":    "one machine needs only a file with jobs: yacron2 agent jobs.yaml. For a cluster, use yacron2 cluster init",
+	"ping":    "yacron2 status shows whether the agent answers, and yacron2 report test tries the receivers",
+}
+
+const crontabAdvice = "crontabs need no conversion: yacron2 validate FILE checks one, and yacron2 agent FILE runs it"
+
+// unknownCommand returns the error for an unknown first word of the command line.
+func unknownCommand(all []*command, name string) error {
+	if advice := commandAdvice[name]; advice != "" {
+		return usagef("unknown command %q", name).withHint("%s", advice)
+	}
+	return usagef("unknown command %q%s", name, suggestCommand(all, "", name))
+}
+
 // optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
 var optionGuesses = map[string][]string{
 	"c":        {"config-dir"},
