@@ -72,7 +72,10 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		if slices.Contains(crontabNicknames, schedule) {
 			return schedule, rest, true
 		}
-		hint := didYouMean(schedule, crontabNicknames, "the nicknames are "+orList(crontabNicknames))
+		hint := "the nicknames are " + orList(crontabNicknames)
+		if near := nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
+			hint = "did you mean " + near + "?"
+		}
 		if schedule == "@every" {
 			hint = "@every is only supported in YAML and HCL files: move the job there, or use five time fields"
 		}

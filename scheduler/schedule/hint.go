@@ -103,7 +103,7 @@ func nearestMacro(text string) string {
 	text = strings.ToLower(strings.Join(strings.Fields(text), ""))
 	best, least := "", 3
 	for _, m := range append(macros[:], macro{name: "@reboot"}, macro{name: manual}) {
-		if d := levenshtein.Distance(text, m.name, nil); d < least {
+		if d := levenshtein.Distance(text, m.name, nil); d < least && len(text) <= len(m.name)+1 { // @biweekly is not a typing error.
 			best, least = m.name, d
 		}
 	}

@@ -106,6 +106,7 @@ func TestScheduleErrors(t *testing.T) {
 		{"61 30 6 1 1 mon", "minute", "61", ""},
 		{"0 30 6 1 1 wed#6", "hour", "30", ""},
 		// Macros.
+		{"@biweekly", "", "@biweekly", "the macros are @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly, @every and @reboot"},
 		{"@Daily", "", "@Daily", `write "@daily"`},
 		{"@ daily", "", "@ daily", `write "@daily"`},
 		{" @daily", "", " @daily", `write "@daily"`},
