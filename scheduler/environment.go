@@ -119,7 +119,7 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	if job.Crontab != nil {
 		inherited, implied = nil, nil
 	}
-	configured := slices.Concat(implied, job.Environment, active.received, active.parameters)
+	configured := slices.Concat(implied, job.Variables(host.environ), active.received, active.parameters)
 	env := make([]string, 0, len(inherited)+len(configured)+len(jobspec.AgentVariables))
 	env = append(env, inherited...)
 	if job.WithheldEnv != nil {

@@ -195,3 +195,11 @@ func TestPasswordInTheCommandIsMasked(t *testing.T) {
 	assert.Equal(t, []string{"long-password"}, spec.Secrets(), "secrets")
 	assert.True(t, spec.MaskUncaptured, "uncaptured output should be masked too")
 }
+
+func TestPathExtendsThatOfTheAgent(t *testing.T) {
+	for isLiteral, want := range map[bool]string{false: "PATH=/own:/agent", true: "PATH=/own:$PATH"} {
+		job := &jobspec.Job{Name: "j", Environment: []jobspec.EnvVar{{Key: "PATH", Value: "/own:$PATH"}}, LiteralPath: isLiteral}
+		active := &activeRun{job: job}
+		assert.Contains(t, active.environment(runHost{environ: []string{"PATH=/agent"}}, time.Time{}), want, "environment with LiteralPath %v", isLiteral)
+	}
+}

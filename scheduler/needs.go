@@ -47,7 +47,7 @@ func (f *lackFinder) lackOf(j *jobspec.Job) string {
 		return j.DisabledReason
 	}
 	searchPath := os.Getenv("PATH")
-	for _, v := range j.Environment {
+	for _, v := range j.Variables([]string{"PATH=" + searchPath}) {
 		if reason := v.MissingValue(); reason != "" {
 			return reason
 		}

@@ -231,7 +231,7 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 	}
 }
 
-func TestKeysOfThePreviousVersionAreAccepted(t *testing.T) {
+func TestNewKeysAreRefusedWhileAMemberHasThePreviousVersion(t *testing.T) {
 	t.Parallel()
 	n := newTestNode(t, t.TempDir(), newKey())
 	n.cfg.OlderMembers = func() []string { return []string{"old"} }
@@ -242,5 +242,7 @@ func TestKeysOfThePreviousVersionAreAccepted(t *testing.T) {
 		_, _, err := n.receive(t.Context(), b)
 		return err
 	}
+	require.ErrorIs(t, apply("jobs: [{name: a, script: a.sh, timeout: 1h}]"), config.ErrOlderMember)
+	require.ErrorIs(t, apply("notify: {fromFile: /url}"), config.ErrOlderMember)
 	require.NoError(t, apply("jobs: [{name: a, script: a.sh}]"))
 }

@@ -153,14 +153,14 @@ func (l *loader) readAlertSecrets(all *node) {
 
 func (l *loader) secretSum(e *entry) []byte {
 	sum, complete := sha256.New(), true
-	walkAlert(e, func(path string, f *field, n *node) bool {
+	walkAsWritten(e, func(_, written string, f *field, n *node) bool {
 		if n == nil || f.kind != secretKind {
 			return n != nil
 		}
 		value, err := secretOf(n).ResolveForReport()
 		if err != nil && isApplied(e) && secretOf(n).IsSet() {
 			complete = false
-			l.unreadableSecret(n, path, err)
+			l.unreadableSecret(n, written, err)
 		}
 		fmt.Fprintf(sum, "%q\n", value)
 		return false
@@ -179,9 +179,60 @@ func (l *loader) unreadableSecret(n *node, key string, err error) {
 	l.add(n.pos, d)
 }
 
+// addAlertSection checks the top-level entry notify, onProblem or heartbeat, whose field is k, and adds it to a file.
+func (r *fileReader) addAlertSection(f *file, c checker, e entry, k *field) {
+	secretAt := f.src.secretAt
+	valid := c.check(e.value, k)
+	e.value = c.withLongKeys(e.value, k)
+	if k.long != nil {
+		e = longEntry(e, k)
+	}
+	if f.src.bundle != nil {
+		if valid {
+			r.refuseWrittenSecrets(&e)
+		}
+		f.src.secretAt = secretAt // The errors replace the warning about a secret.
+	}
+	f.sections = append(f.sections, e)
+}
+
+// refuseDuplicate reports a top-level entry whose key an earlier entry has, perhaps in a different spelling.
+func (l *loader) refuseDuplicate(e, first *entry) {
+	if e.value.isShort() == first.value.isShort() {
+		l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+fileLine(first.pos), "keep one of the two")
+		return
+	}
+	hint := "move notify into the section: onProblem: {notify: ...}"
+	if e.pos.src.dialect == hclDialect {
+		hint = "move notify into the section: on_problem { notify = ... }"
+	}
+	l.fail(e.pos, e.key, spell(e.value, e.key)+" cannot be combined with "+spell(first.value, e.key)+" at "+fileLine(first.pos), hint)
+}
+
+// walkAsWritten is walkAlert for messages. visit also gets the path of a value as the file has it.
+func walkAsWritten(e *entry, visit func(path, written string, f *field, n *node) bool) {
+	var receivers *node // the value of report that is being visited
+	walkAlert(e, func(path string, f *field, n *node) bool {
+		if f == reportKeys {
+			receivers = n
+		}
+		written := path
+		if receivers.isShort() {
+			written = withNotify(written)
+		}
+		if receivers.isShort() && receivers.shortValue {
+			written = strings.Replace(written, ".notify.urls", ".notify", 1)
+		}
+		if e.value.isShort() {
+			written = strings.TrimPrefix(written, "onProblem.")
+		}
+		return visit(path, written, f, n)
+	})
+}
+
 // refuseWrittenSecrets reports the secrets that are written in an applied section, which has passed the checker.
 func (r *fileReader) refuseWrittenSecrets(e *entry) {
-	walkAlert(e, func(path string, f *field, n *node) bool {
+	walkAsWritten(e, func(path, written string, f *field, n *node) bool {
 		if n == nil {
 			return false
 		}
@@ -193,7 +244,7 @@ func (r *fileReader) refuseWrittenSecrets(e *entry) {
 			return true
 		}
 		r.add(n.pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,
-			Message: path + " contains a secret, and every member of the cluster receives the applied files"})
+			Message: written + " contains a secret, and every member of the cluster receives the applied files"})
 		return false
 	})
 }

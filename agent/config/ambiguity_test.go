@@ -29,9 +29,9 @@ func TestAmbiguousJobs(t *testing.T) {
 		{"a.yaml", scheduled("'0 3 1 * mon'"), []string{"dayMatch: and", "dayMatch: or"}, scheduled("'0 3 1 * mon', dayMatch: and")},
 		{"a.hcl", "job \"a\" {\ncommand = \"x\"\nschedule = \"0 3 1 * mon\"\n}\n", []string{`day_match = "and"`, `day_match = "or"`},
 			"job \"a\" {\ncommand = \"x\"\nschedule = \"0 3 1 * mon\"\nday_match = \"and\"\n}\n"},
-		{"a.yaml", scheduled("manual, onFailure: {retry: {initialDelay: 5}}"), []string{"maximumRetries: 3", "maximumRetries: 0"},
+		{"a.yaml", scheduled("manual, onFailure: {retry: {initialDelay: 5}}"), []string{"retries: 3", "retries: 0"},
 			scheduled("manual, onFailure: {retry: {initialDelay: 5, maximumRetries: 0}}")},
-		{"a.yaml", scheduled("manual, onFailure: {retry: {}}"), []string{"maximumRetries: 3"}, scheduled("manual")},
+		{"a.yaml", scheduled("manual, onFailure: {retry: {}}"), []string{"retries: 3"}, scheduled("manual")},
 	} {
 		t.Run(c.text, func(t *testing.T) {
 			load := func(text string, refuse bool) (*Config, Diagnostics) {

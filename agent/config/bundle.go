@@ -23,7 +23,7 @@ const (
 var ErrBundleSize = fmt.Errorf("the files exceed the limit of %d MiB or %d files", MaxBundleSize>>20, MaxBundleFiles)
 
 // bundleKeys are the top-level keys that a Bundle may have. All others belong to the host.
-var bundleKeys = []string{"jobs", "dags", "defaults", "limits", "include", "project", "onProblem", "heartbeat"}
+var bundleKeys = []string{"jobs", "dags", "defaults", "limits", "include", "project", "notify", "onProblem", "heartbeat"}
 
 // Bundle is a directory of job files in memory. Its files refer only to each other, except for secrets.
 type Bundle struct {

@@ -76,7 +76,17 @@ func (c checker) check(n *node, f *field) bool {
 	if since := cmp.Or(form.since, f.since); since != "" {
 		c.out.noteSetting(c.name(f), n.pos, since)
 	}
+	if n.shortValue {
+		c.out.noteSetting("the short form of "+c.name(f), n.pos, shortFormsSince)
+	}
+	if f.pairs {
+		c.notePathReference(n)
+	}
 	switch {
+	case n.shortValue && f.bare != nil:
+		unnamed := *f.bare // Messages name the key that is in the file.
+		unnamed.name = ""
+		return c.check(n.entries[0].value, &unnamed)
 	case n.kind != form.nodeKind() || !form.accepts(n.text):
 		c.mismatch(n, f)
 		return false
@@ -134,15 +144,19 @@ func (c checker) mismatch(n *node, f *field) {
 		c.fail(n.pos, c.name(f)+" has the keys of a list entry, but is not a list", "write each variable as NAME: TEXT, or as - {key: NAME, value: TEXT}")
 		return
 	}
-	got := describe(n)
-	switch {
-	case n.blank():
-		got = "nothing"
-	case n.kind == scalar && f.showsValue():
+	got := describeOrNothing(n)
+	if n.kind == scalar && !n.blank() && f.showsValue() {
 		got = quote(n.text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
 	c.out.add(n.pos, d)
+}
+
+func describeOrNothing(n *node) string {
+	if n.blank() {
+		return "nothing"
+	}
+	return describe(n)
 }
 
 // mismatchHint suggests how to write what a value of the wrong form probably means.
@@ -167,7 +181,9 @@ func (c checker) mismatchHint(n *node, f *field) string {
 	case f.pairs && inYAML:
 		return "write each variable as NAME: TEXT"
 	case f.kind == enumKind:
-		return didYouMean(n.text, f.enum, "")
+		return cmp.Or(foreignValueHint(f, n.text), didYouMean(n.text, f.enum, ""))
+	case f == reportKeys:
+		return "for a URL, write notify in place of report"
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
 		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
 	case f.kind == mapKind && len(f.keys) <= 8:
@@ -208,7 +224,7 @@ func (c checker) freeMap(n *node, f *field) bool {
 func (c checker) mapping(n *node, f *field) bool {
 	ok := true
 	for _, e := range n.entries {
-		if k := f.key(e.key); k == nil {
+		if k := f.writtenKey(e.key); k == nil {
 			c.unknown(e, f)
 			ok = false
 		} else {
@@ -251,36 +267,41 @@ func (c checker) unknown(e entry, f *field) {
 	var nested, foreign string
 	inJob := f == jobKeys || f == fileKeys.key("defaults")
 	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
-		meant, names, places = f.alias(e.key), f.keyNames(d), keyPaths(e.key, d)
+		meant, names, places = f.alias(e.key), spelledAll(f.writable(), d), keyPaths(e.key, d)
 		nested = f.nestedAlias(e.key, d)
 		if inJob {
 			foreign, places = foreignKeyHint(e.key, c.src), placesForJob(e.key, places)
 		}
 	}
 	if near := nearestKey(e.key, names); meant == nil && near != "" {
-		meant = f.keys[slices.Index(names, near)]
+		meant = f.preferred(f.spelledKey(near, d))
 	}
+	isJobKey := jobKeys.spelledKey(c.src.spell(e.key), d) != nil
 	hint, guided := migrationHint(path), true // guided: there is a specific hint
 	switch {
 	case hint != "":
-	case inJob && slices.Contains(jobKeys.keyNames(d), c.src.spell(e.key)) && f != jobKeys:
+	case inJob && isJobKey && f != jobKeys:
 		hint = "jobs cannot inherit this key: set it in each job"
 	case foreign != "":
 		hint = foreign
-	case f == overrideKeys && slices.Contains(jobKeys.keyNames(d), e.key):
+	case f == overrideKeys && isJobKey:
 		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
-	case f == fileKeys && jobKeys.key(e.key) != nil:
-		hint = "this key belongs to a job: indent it to the same level as the job's name"
+	case f == fileKeys && fileKeys.key("defaults").writtenKey(e.key) != nil:
+		hint = "this key belongs to a job, or to defaults for all jobs of the file"
+	case f == fileKeys && isJobKey:
+		hint = "this key belongs to a job: indent it to the same level as the job's other keys"
+	case f == fileKeys && reportKeys.key(e.key) != nil:
+		hint = "this key belongs to notify." + e.key
 	case len(places) > 0:
 		hint = c.placeHint(places)
 	case nested != "":
 		hint = "did you mean " + nested + "?"
 	default:
 		guided = false
-		if len(names) <= 12 {
-			hint = "known keys: " + strings.Join(names, ", ")
+		if known := f.keyNames(d); len(known) <= 12 {
+			hint = "known keys: " + strings.Join(known, ", ")
 		}
 	}
 	where := ""
@@ -319,7 +340,7 @@ func (c checker) placeHint(places []string) string {
 	if !strings.Contains(best, ".") {
 		return "this key belongs at the same level as the job's command"
 	}
-	return "this key belongs to " + best
+	return "this key belongs to " + withNotify(best)
 }
 
 // plainKey reports whether text looks like a key, right or wrong. The equivalent regular

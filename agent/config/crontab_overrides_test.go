@@ -20,6 +20,17 @@ func loadOverrides(t *testing.T, host testHost, crontab, overrides string) (*Con
 	return Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: host, Explain: true})
 }
 
+func TestOverridesHaveShortKeys(t *testing.T) {
+	cfg, diags := loadOverrides(t, berlinRoot, "@daily dump\n", `{jobs: "*", executionTimeout: 1h}, {jobs: "*", timeout: 2h, overlap: skip}`)
+	require.Empty(t, diags, "diagnostics")
+	dump := jobNamed(t, cfg, "alice:dump")
+	assert.Equal(t, 2*time.Hour, dump.ExecutionTimeout, "time limit")
+	assert.Equal(t, jobspec.Forbid, dump.ConcurrencyPolicy, "policy")
+
+	_, diags = loadOverrides(t, berlinRoot, "@daily dump\n", `{jobs: "*", retries: 1}`)
+	assert.Contains(t, diags.Error(), "an override can set only description, labels, uses, overlap, timeout, failsWhen and sla")
+}
+
 func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
 	const crontab = "@daily dump\n@daily index\n"
 	cfg, diags := loadOverrides(t, berlinRoot, crontab, `

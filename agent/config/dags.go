@@ -32,7 +32,7 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *node) {
 	for i, dag := range dags.items {
 		c := section.at(step{entry: i + 1})
 		known, inherited := splitKeys(dag, dagKeys)
-		if !c.check(known, dagKeys) {
+		if !c.check(known, dagKeys) || c.refusesShortRetry(inherited) {
 			continue
 		}
 		if dag.get("schedule") == nil {
@@ -46,11 +46,21 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *node) {
 		retain, _ := intOf(dag.get("retainRuns")) // already checked
 		for k, task := range r.counted(f, tasks) {
 			c := c.at(step{key: "tasks"}, step{entry: k + 1})
-			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) {
+			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) && !c.refusesShortRetry(own) {
 				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, sensor: task.str("type") == "sensor", retain: min(retain, math.MaxInt32)})
 			}
 		}
 	}
+}
+
+// refusesShortRetry reports a job's short key for retries among the entries that a DAG or a task passes on.
+func (c checker) refusesShortRetry(entries []entry) bool {
+	i := slices.IndexFunc(entries, func(e entry) bool { return e.key == "retries" || e.key == "retryDelay" })
+	if i >= 0 {
+		e := entries[i]
+		c.at(step{key: e.key}).fail(e.pos, e.key+" is not valid at this place in dags", "set retries and retryDelaySeconds in each task")
+	}
+	return i >= 0
 }
 
 // firstApproval reports whether a task is an approval without dependencies.
@@ -62,7 +72,7 @@ func firstApproval(task *node) bool {
 func taskJob(dag string, task *node, own, inherited []entry) *node {
 	job := mappingOf(task.pos)
 	add := func(e entry) {
-		if jobKeys.key(e.key) == nil || job.get(e.key) == nil {
+		if jobKeys.writtenKey(e.key) == nil || job.get(e.key) == nil {
 			job.entries = append(job.entries, e)
 		}
 	}
@@ -95,7 +105,8 @@ func taskJob(dag string, task *node, own, inherited []entry) *node {
 			textEntry("producesStdout", task.pos, "false"), textEntry("producesStderr", task.pos, "false"), textEntry("nonzeroReturn", task.pos, "true"))})
 	}
 	for _, e := range inherited {
-		if len(after.items) == 0 || e.key == "clusterPolicy" || e.key == "enabled" || e.key == "nodes" {
+		applies := len(after.items) == 0 || e.key == "clusterPolicy" || e.key == "enabled" || e.key == "nodes"
+		if applies && job.get(jobKeys.otherSpelling(e.key)) == nil {
 			add(e)
 		}
 	}

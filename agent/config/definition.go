@@ -202,7 +202,7 @@ func (r rawJob) definition() Definition {
 	if name := r.own.get("name"); name.src != nil {
 		d.Origin = Origin{File: name.src.name, Line: int(name.line)}
 	}
-	all := merged(r.defaults, r.own, jobKeys)
+	all := r.settings(nil)
 	for _, k := range jobKeys.keys {
 		d.addKey(k, all.get(k.name))
 	}

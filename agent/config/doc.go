@@ -21,7 +21,9 @@
 //	yaml.go, hcl*.go           the YAML and HCL parsers
 //	crontab*.go                the crontab parser; crontab_machine*.go runs the machine's crontabs instead of cron
 //	migration.go, dags.go      translate the keys of yacron2 1.2 and cronstable
-//	expand.go, short_lists.go  replace ${NAME}; accept a single value for a list, and a mapping for variables
+//	expand.go                  replace ${NAME}
+//	short_lists.go             accept short values: one element for a list, mappings of jobs and variables, plain URLs
+//	short_keys.go              the table of short keys, such as timeout, and their translation
 //	keys.go, schema.go         the table of all keys, and the type of its entries
 //	check.go, decode.go        validate the tree against the schema, and fill structs from it
 //	job_reader.go, job.go      build all jobs and check the rules between them; build one job

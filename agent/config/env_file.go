@@ -139,7 +139,7 @@ func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
 	note(f.quoted, "the quotes are part of the value", "enclose the whole value in one pair of quotes")
 	note(f.escaped, "\\n, \\r, \\t and \\` are not replaced", "write the character itself: a value in quotes can span several lines")
 	note(f.expanding, "${...} is not expanded", "write the value itself")
-	note(f.pathRefs, unexpandedPath, "write the whole list of directories")
+	note(f.pathRefs, unexpandedPath, "write the directories themselves")
 	note(f.continued, "the backslash is part of the value, and does not continue the line", "write the value on one line")
 }
 

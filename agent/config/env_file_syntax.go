@@ -164,9 +164,8 @@ func (f *envFile) value(line int, name, text string) (value string) {
 		aroundValue := strings.Replace(value, readfile.Value([]byte(value)), "", 1)
 		f.noteInvisible(line, aroundValue)
 	}
-	hasBraces := strings.Contains(expandable, "${")
-	note(&f.expanding, hasBraces)
-	note(&f.pathRefs, !hasBraces && hasUnexpandedPath(name, expandable))
+	note(&f.expanding, name != "PATH" && strings.Contains(expandable, "${"))
+	note(&f.pathRefs, hasUnexpandedPath(name, expandable))
 	return value
 }
 

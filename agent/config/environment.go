@@ -39,6 +39,7 @@ func (b *jobBuilder) environment() {
 			vars = append(vars, v)
 		}
 	}
+	pathOverFile(file.vars, vars[len(file.vars):])
 	written, lines := file.writtenNames(vars[len(file.vars):])
 	b.job.Implied.WrittenNames, b.job.Implied.LineNames = written, lines
 	b.job.Environment = lastByKey(vars, nameOfVariable)

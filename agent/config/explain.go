@@ -66,7 +66,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	keys := jobKeys.without("name")
 	for i := range jobs {
 		x := explainer{derived: derivedDefaults(cfg.Jobs[i])}
-		n := merged(jobs[i].defaults, jobs[i].own, jobKeys)
+		n := jobs[i].settings(nil)
 		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
 		}

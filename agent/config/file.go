@@ -232,7 +232,7 @@ func (r *fileReader) read(src *source) *file {
 
 	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: r.crontab}
 	root, problems := parsers[src.dialect](src)
-	unknown := func(e entry) bool { return fileKeys.key(e.key) == nil }
+	unknown := func(e entry) bool { return fileKeys.writtenKey(e.key) == nil }
 	if len(problems) > 0 || root != nil && (root.kind != mapping || slices.ContainsFunc(root.entries, unknown)) {
 		if foreign := foreignFormat(src); foreign != nil {
 			root, problems = nil, foreign
@@ -267,7 +267,10 @@ func (r *fileReader) fill(f *file, root *node) {
 	top := checker{out: r.collector, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
 	var own *node
 	for _, e := range root.entries {
-		k, c := fileKeys.key(e.key), top.at(step{key: e.key})
+		k, c := fileKeys.writtenKey(e.key), top.at(step{key: e.key})
+		if e.key == "jobs" && e.value.kind == mapping {
+			e.value = c.jobList(e.value)
+		}
 		e.value = listed(e.value, k)
 		switch {
 		case strings.HasPrefix(e.key, "x-"):
@@ -301,17 +304,12 @@ func (r *fileReader) fill(f *file, root *node) {
 		case e.key == "defaults":
 			own = convertPriority(e.value)
 			c.check(own, k)
-			own, _ = splitKeys(own, k) // jobs must not inherit rejected keys, such as after
+			own, _ = splitKeys(c.withLongKeys(own, k), k) // jobs must not inherit rejected keys, such as after
 			if len(own.entries) > 0 {
 				f.ownDefaults = &entry{e.key, e.pos, own}
 			}
-		case f.src.bundle != nil && slices.Contains(alertKeys, e.key):
-			secretAt := f.src.secretAt
-			if c.check(e.value, k) {
-				r.refuseWrittenSecrets(&e)
-			}
-			f.src.secretAt = secretAt // The errors replace the warning about a secret.
-			f.sections = append(f.sections, e)
+		case e.key == "notify", slices.Contains(alertKeys, e.key):
+			r.addAlertSection(f, c, e, k)
 		default:
 			if k == webKeys {
 				e.value = convertTokens(e.value)
@@ -321,6 +319,7 @@ func (r *fileReader) fill(f *file, root *node) {
 			}
 			// The section readers skip malformed values, so the rest of the section is still validated.
 			c.check(e.value, k)
+			e.value = c.withLongKeys(e.value, k)
 			f.sections = append(f.sections, e)
 		}
 	}
@@ -353,6 +352,7 @@ func (f *file) addJob(c checker, r rawJob) {
 	r.own = convertPriority(r.own)
 	c.out.inJob = r.own.str("name")
 	c.check(r.own, jobKeys)
+	r.own = c.withLongKeys(r.own, jobKeys)
 	c.out.inJob = ""
 	if r.own.kind == mapping {
 		f.jobs = append(f.jobs, r)
@@ -394,6 +394,9 @@ func noteKeptDefaults(out *collector, paths, layers []*node) {
 func visitScalars(n *node, f *field, path, spelled string, visit func(path, spelled string)) {
 	for _, e := range n.members() {
 		path, spelled := path+e.key, spelled+spell(e.value, e.key)
+		if e.value.isShort() && e.value.kind == scalar {
+			spelled = spell(e.value, e.key)
+		}
 		if k := f.key(e.key); k != nil && e.value.kind == scalar {
 			visit(path, spelled)
 		} else if k != nil {

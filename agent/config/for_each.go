@@ -228,6 +228,10 @@ func (x *expander) member(job rawJob, value *node) rawJob {
 	}
 	variables := append(x.substituteInEnvironment(job, value.text), variable)
 	job.own.set(entry{"environment", v.pos, &node{kind: list, pos: v.pos, items: variables}})
+	if job.defaults.get("environment") != nil { // The variables include the inherited ones, and PATH must be extended only once.
+		job.defaults = job.defaults.clone()
+		job.defaults.entries = slices.DeleteFunc(job.defaults.entries, func(e entry) bool { return e.key == "environment" })
+	}
 	x.familyOf[job.own.str("name")] = job.family.name
 	return job
 }

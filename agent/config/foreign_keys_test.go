@@ -17,18 +17,23 @@ func hintFor(t *testing.T, file goldenFile) string {
 
 func TestHintsKeepTheMeaning(t *testing.T) {
 	for key, want := range map[string]string{
-		"activeDeadlineSeconds":   "executionTimeout",
+		"activeDeadlineSeconds":   "write timeout",
 		"jitter":                  "splay",
 		"EnvironmentFile":         "env_file",
-		"backoffLimit":            "onFailure.retry.maximumRetries",
+		"backoffLimit":            "set retries",
 		"disabled":                "enabled to false",
 		"every":                   "@every",
 		"comand":                  "did you mean command?",
 		"shcedule":                "did you mean schedule?",
-		"concurrency":             "did you mean concurrencyPolicy?",
-		"executionTimeoutSeconds": "did you mean executionTimeout?",
-		"retry":                   "belongs to onFailure.retry",
-		"initialDelay":            "belongs to onFailure.retry.initialDelay",
+		"concurrency":             "did you mean overlap?",
+		"executionTimeoutSeconds": "did you mean timeout?",
+		"retry":                   "write retries and retryDelay",
+		"initialDelay":            "did you mean retryDelay?",
+		"maximumDelay":            "belongs to onFailure.retry.maximumDelay",
+		"before":                  "set after in the later one",
+		"notify":                  "onFailure: {notify: ...}",
+		"maxParallel":             "name it in uses",
+		"runOn":                   "write nodes",
 		"minute":                  "belongs to schedule.minute",
 		"web":                     "top level",
 	} {
@@ -38,7 +43,7 @@ func TestHintsKeepTheMeaning(t *testing.T) {
 		assert.Empty(t, hintFor(t, yamlFile(oneJob(plainJob+", "+key+": 1"))), "hint for %s", key)
 	}
 	assert.Contains(t, hintFor(t, yamlFile("defaults: {command: x}")), "in each job", "hint for command in defaults")
-	assert.Contains(t, hintFor(t, goldenFile{"a.hcl", "defaults {\n  backoff_limit = 3\n}\n"}), "on_failure.retry.maximum_retries", "hint in HCL")
+	assert.Contains(t, hintFor(t, goldenFile{"a.hcl", "defaults {\n  restart_sec = 3\n}\n"}), "write retry_delay", "hint in HCL")
 }
 
 // The hints name only keys that exist, and the table does not hide a real key.
@@ -48,13 +53,13 @@ func TestForeignKeysMatchTheSchema(t *testing.T) {
 			assert.NotEmpty(t, keyPaths(key, yamlDialect), "places of %s", key)
 		}
 		for key := range strings.FieldsSeq(row.keys) {
-			assert.Nil(t, jobKeys.key(key), "%s should not be a key of a job", key)
+			assert.Nil(t, jobKeys.writtenKey(key), "%s should not be a key of a job", key)
 		}
 	}
 }
 
 func TestKeysForAlertsPointToOnProblem(t *testing.T) {
-	for _, key := range []string{"notify", "alerts", "notifications"} {
+	for _, key := range []string{"alerts", "notifications"} {
 		for _, text := range []string{key + ": {}\njobs: []", "jobs: [{name: a, command: x, schedule: manual, " + key + ": {}}]"} {
 			assert.Contains(t, hintFor(t, yamlFile(text)), "onProblem", "hint for %q", text)
 		}

@@ -225,8 +225,11 @@ func (c *hclConverter) add(out *node, key string, at pos, value *node) {
 // attribute converts one name with its value. A secret's value may be a call of env or
 // file, which is what the keys fromEnvVar and fromFile are in YAML.
 func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression, f *field) (string, *node) {
-	k := f.hclKey(name)
-	if camel := f.key(name); k == nil && camel != nil {
+	if f.keyed { // The name is the label of an element.
+		return name, c.value(expr, f.elem)
+	}
+	k := f.spelledKey(name, hclDialect)
+	if camel := f.spelledKey(name, yamlDialect); k == nil && camel != nil {
 		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.hclName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
@@ -253,7 +256,8 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	for _, r := range b.LabelRanges {
 		labelAt = c.pos(r)
 	}
-	i := slices.IndexFunc(f.keys, func(k *field) bool { return k.block == b.Type })
+	keys := f.writable()
+	i := slices.IndexFunc(keys, func(k *field) bool { return k.block == b.Type })
 	switch {
 	case f.kind == anyKind || f.pairs: // free keys
 		inner := c.body(b.Body, f.listElem(), at)
@@ -269,7 +273,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 		c.unknownBlock(b, f, labelAt)
 		return
 	}
-	k, form := f.keys[i], f.keys[i].compound()
+	k, form := keys[i], keys[i].compound()
 	switch {
 	case k.label == "" && len(b.Labels) > 0:
 		c.fail(labelAt, "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
@@ -304,7 +308,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 // unknownBlock reports a block that the schema does not have.
 func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *field, labelAt pos) {
 	name := b.Type
-	if known := f.hclKey(name); known != nil {
+	if known := f.spelledKey(name, hclDialect); known != nil {
 		hint := "write " + known.hclName + " = ..."
 		if known.block != "" {
 			hint = "write one block for each: " + known.block + " \"...\" { ... }"
@@ -314,7 +318,7 @@ func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *field, labelAt pos) {
 	}
 	var blocks []string
 	hint := ""
-	for _, k := range f.keys {
+	for _, k := range f.offered() {
 		if k.block != "" {
 			blocks = append(blocks, k.block)
 		}
@@ -351,7 +355,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	case *hclsyntax.ObjectConsExpr:
 		return c.object(e, k, at)
 	case *hclsyntax.FunctionCallExpr:
-		if k.kind == secretKind || k.listsSecrets() {
+		if k.kind == secretKind || k.listsSecrets() || k.bare != nil {
 			return c.source(e, at)
 		}
 		return c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")

@@ -36,7 +36,7 @@ func defaultShell() string {
 
 // build sets and returns the typed form of a job.
 func (jr *jobReader) build(r *rawJob) *jobspec.Job {
-	b := &jobBuilder{jr, r, mergedIn(jr.entries[:0], r.defaults, r.own, jobKeys)}
+	b := &jobBuilder{jr, r, r.settings(jr.entries[:0])}
 	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
 	defer func() { b.inJob = "" }()
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
@@ -67,6 +67,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()
 	b.environment()
+	b.job.LiteralPath = b.own.src != nil && b.own.src.dialect == crontabDialect
 	b.namesWithoutEnvFile()
 	b.parameters()
 	b.warnOfSkippedVariables()
@@ -212,11 +213,13 @@ var retryKeys = jobKeys.key("onFailure").key("retry")
 func (b *jobBuilder) partialRetry(n *node) {
 	switch r := &b.job.Retry; {
 	case !n.is(mapping):
+	case len(n.entries) == 1 && n.get("initialDelay").isShort() && b.own.get("onFailure").get("retry") == nil:
+		// retryDelay in defaults is meant for those jobs that have retries.
 	case n.get("maximumRetries") == nil:
-		b.ambiguous(n, "onFailure.retry", "the job is not retried, because retry does not set "+spell(n, "maximumRetries"),
-			"to retry, add a number such as "+assignment(n, "maximumRetries", "3")+"; to keep the job without retries, add "+assignment(n, "maximumRetries", "0"))
+		b.ambiguous(n, "onFailure.retry", "the job is not retried, because it does not set the number of retries",
+			"to retry, add a number such as "+assignment(n, "retries", "3")+" to the job; to keep the job without retries, add "+assignment(n, "retries", "0"))
 	case r.Interrupted && r.Maximum == 0:
-		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n, "maximumRetries")+" is 0", "set it to the number of retries")
+		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n.get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
 	}
 }
 
@@ -247,7 +250,7 @@ func (b *jobBuilder) replacedLists() {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
 		path := func(n *node) *node { return n.get(hook).get("report").get("shell").get("command") }
 		own, inherited := path(b.own), path(b.defaults)
-		if own.is(list) && inherited.is(list) {
+		if own.is(list) && inherited.is(list) && !b.own.get(hook).get("report").isShort() {
 			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
 		}
 	}

@@ -1,8 +1,6 @@
 package config
 
 import (
-	"strings"
-
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -15,7 +13,7 @@ var endsInBackground = lazyregexp.New(`[^&\\]&(?:[ \t]+#[^\n'"]*)?\s*$`)
 func (b *jobBuilder) noteBackground() {
 	var settings []string
 	if b.job.ConcurrencyPolicy == jobspec.Forbid {
-		settings = append(settings, "Forbid")
+		settings = append(settings, forbidText(b.all.get("concurrencyPolicy")))
 	}
 	if b.job.ExecutionTimeout > 0 {
 		settings = append(settings, "the time limit")
@@ -27,6 +25,14 @@ func (b *jobBuilder) noteBackground() {
 		"remove the &")
 }
 
+// forbidText names the policy Forbid as the value n has it.
+func forbidText(n *node) string {
+	if n.isShort() {
+		return "overlap"
+	}
+	return "Forbid"
+}
+
 // shellArguments matches an option or a plain word after a space. Other spaces are probably part of a directory's name.
 var shellArguments = lazyregexp.New(`\S\s+(?:[-+/]|[^\s/\\]+(?:\s+-|$))`)
 
@@ -35,23 +41,5 @@ func (d *decoder) noteShellArguments(n *node, key string) {
 	if n.is(scalar) && shellArguments().MatchString(n.text) && !d.host.Executable(n.text) {
 		d.note(n.pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
 			"write only the path of the shell, and set its options in the command, as in: set -e; ...")
-	}
-}
-
-// unexpandedPath is the message for a $ in the variable PATH.
-const unexpandedPath = "variables are not expanded in the value of PATH"
-
-// hasUnexpandedPath reports whether a variable is PATH, and seems to refer to another variable.
-func hasUnexpandedPath(name, value string) bool {
-	return name == "PATH" && strings.Contains(value, "$")
-}
-
-// noteUnexpandedPath notes a $ in PATH among the items of environment. Crontabs have their own warning.
-func (b *jobBuilder) noteUnexpandedPath(items []*node) {
-	for _, item := range items {
-		inCrontab := item.src != nil && item.src.dialect == crontabDialect
-		if !inCrontab && hasUnexpandedPath(item.str("key"), item.str("value")) {
-			b.add(item.pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the whole list of directories", hidden: true})
-		}
 	}
 }

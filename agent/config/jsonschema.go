@@ -62,6 +62,8 @@ func (w schemaWriter) key(k *field) jsonObject {
 	switch {
 	case k == reportKeys:
 		name, w.expands = k.name, false
+	case k.long == reportKeys:
+		name, w.expands = k.name, false
 	case k == jobKeys.key(k.name):
 		name = "job." + k.name
 	case k == webKeys, k == clusterKeys:
@@ -87,7 +89,7 @@ func (w schemaWriter) mapping(f *field) jsonObject {
 	properties, s := jsonObject{}, jsonObject{"type": "object", "additionalProperties": false}
 	var required []string
 	var alternatives []jsonObject
-	for _, k := range f.keys {
+	for _, k := range slices.Concat(f.keys, f.short) {
 		switch properties[k.name] = w.key(k); {
 		case k.required && k.instead != nil:
 			requiring := func(key string) jsonObject { return jsonObject{"required": []string{key}} }
@@ -113,6 +115,9 @@ func (w schemaWriter) value(f *field) jsonObject {
 	case anyKind:
 		return jsonObject{}
 	case mapKind, secretKind:
+		if f.bare != nil {
+			return anyOf(w.mapping(f), w.value(f.bare))
+		}
 		if f.plain {
 			return anyOf(w.mapping(f), jsonObject{"type": "string"})
 		}
@@ -130,6 +135,9 @@ func (w schemaWriter) value(f *field) jsonObject {
 	case listKind:
 		if f.pairs {
 			return anyOf(w.list(f), w.variables(f))
+		}
+		if f.keyed {
+			return anyOf(w.list(f), jsonObject{"type": "object", "additionalProperties": w.value(f.elem.without(f.label))})
 		}
 		if f.takesScalar() || f.listsSecrets() {
 			return anyOf(w.list(f), w.value(f.elem))

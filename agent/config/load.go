@@ -211,8 +211,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 				if e.key == "dataDir" && samePath(first.value.text, e.value.text) {
 					continue
 				}
-				l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+fileLine(first.pos),
-					"keep one of the two")
+				l.refuseDuplicate(&e, first)
 				continue
 			}
 			all.entries = append(all.entries, e)

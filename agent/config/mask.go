@@ -43,6 +43,8 @@ func (f *field) child(name string, d dialect) *field {
 		return nil
 	case f.kind == freeMapKind && !f.sensitive && !sensitive.Header(name):
 		return cmp.Or(f.elem, text(name))
+	case f.keyed: // The key is the name of a job, unless the dash of a list is missing.
+		return cmp.Or(f.elem.child(name, d), f.elem)
 	case f.kind == listKind:
 		return f.elem.child(name, d)
 	case f == fileKeys && name == "state":
@@ -50,7 +52,7 @@ func (f *field) child(name string, d dialect) *field {
 	case f == fileKeys && name == "dags", f == dagOrTaskKeys && name == "tasks":
 		return dagOrTaskKeys
 	}
-	for _, k := range f.compound().keys {
+	for _, k := range f.compound().writable() {
 		matchesInHCL := k.hclName == name || (k.block != "" && k.block == name)
 		if k.name == name || (d == hclDialect && matchesInHCL) {
 			return k

@@ -22,6 +22,7 @@ func TestSecretsEverywhere(t *testing.T) {
 		web + "headers":                                       "  ",
 		"cluster:\n  backend: consul\n  consul:\n    token":   "    ",
 		"cluster:\n  backend: etcd\n  etcd:\n    password":    "    ",
+		"jobs:\n  a b:\n    env":                              "    ",
 		"defaults:\n  environment":                            "  ",
 		"defaults:\n  onMiss: {report: {webhook: {}}}\n  env": "  ",
 	}
@@ -51,10 +52,19 @@ func TestSecretsEverywhere(t *testing.T) {
 			check("a.yaml", place+":\n"+indent+"  "+strings.ReplaceAll(block, "\n", "\n"+indent+"  ")+"\n")
 		}
 	}
+	for place, indent := range map[string]string{"notify": "", "notify:\n  slack": "  ", "jobs:\n  a:\n    onFailure:\n      notify": "      "} {
+		withURL := strings.NewReplacer("S", "https://h/S")
+		for _, value := range values {
+			check("a.yaml", place+": "+withURL.Replace(value)+"\n")
+		}
+		for _, block := range blocks {
+			check("a.yaml", place+":\n"+indent+"  "+strings.ReplaceAll(withURL.Replace(block), "\n", "\n"+indent+"  ")+"\n")
+		}
+	}
 	const block = "job \"a\" {\n  command = \"x\"\n  schedule = \"@daily\"\n  "
 	const hook = block + "on_failure {\n report {\n  "
 	for head, tail := range map[string]string{
-		block + "environment": "}\n", hook + "sentry {\n dsn": "}\n}\n}\n}\n", hook + "webhook {\n url": "}\n}\n}\n}\n", hook + "webhook {\n headers": "}\n}\n}\n}\n",
+		block + "env": "}\n", block + "environment": "}\n", hook + "sentry {\n dsn": "}\n}\n}\n}\n", hook + "webhook {\n url": "}\n}\n}\n}\n", hook + "webhook {\n headers": "}\n}\n}\n}\n",
 		"web {\n listen = [\"unix:///x\"]\n auth_token": "}\n", "web {\n listen = [\"unix:///x\"]\n headers": "}\n", "web {\n listen = [\"unix:///x\"]\n token \"a\"": "}\n",
 		"web {\n listen = [\"unix:///x\"]\n tokens": "}\n", "cluster {\n backend = \"consul\"\n consul {\n token": "}\n}\n",
 	} {

@@ -161,10 +161,10 @@ func (s *maskScanner) valueField() *field {
 }
 
 // listField is valueField for a list. The entries of a list of variables have the keys of the schema, whereas the keys
-// of a mapping are the names of the variables.
+// of a mapping are the names of the variables. The same holds for jobs.
 func (s *maskScanner) listField() *field {
 	f := s.valueField()
-	if f != nil && f.pairs && s.dialect == yamlDialect {
+	if f != nil && (f.keyed || f.pairs && s.dialect == yamlDialect) {
 		return f.elem
 	}
 	return f
@@ -188,6 +188,9 @@ func (s *maskScanner) key() bool {
 	quoted := length > 0
 	if !quoted {
 		length = indexOrEnd(rest, " \t:=,{}[]()\"")
+	}
+	if parent := s.top().field; !quoted && s.indented() && parent != nil && parent.keyed { // A job's name may contain these.
+		length = max(length, strings.Index(rest+" ", ": "))
 	}
 	after := strings.TrimLeft(rest[length:], " \t")
 	if length == 0 || after == "" {
@@ -221,6 +224,9 @@ func (s *maskScanner) enterKey(length int, block bool) {
 	s.keyInLine = true
 
 	takesLabel := f != nil && f.block == name && f.label != ""
+	if block && takesLabel {
+		f = f.elem
+	}
 	s.levels = append(s.levels, nesting{field: f, column: s.column(), labeled: block && takesLabel})
 
 	isKnown := f != nil || name == "<<" || schemaNames()[name]

@@ -45,13 +45,13 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		job + "    environment:\n      - key: A\n        value: [hunter2]\n",
 		job + "    environment:\n      - key: A\n        value: >-\n          hunter2\n         hunter2: x\n",
 		job + "    environment:\n      A: \"hunter2\n",
-		job + "    env: {A: hunter2}\n",
+		job + "    envs: {A: hunter2}\n",
 		job + "    vars: {A: hunter2}\n",
 		job + "    settings: hunter2\n",
 		hook + "mail: {from: a@b, to: c@d, username: u, passwd: hunter2}}}\n",
 		hook + "mail: {from: a@b, to: c@d, username: u, password: [hunter2]}}}\n",
 		hook + "webhook: {uri: 'https://h/hunter2'}}}\n",
-		hook + "webhook: {url: 'https://h/hunter2'}}}\n",
+		hook + "webhook: {url: ['https://h/hunter2']}}}\n",
 		hook + "webhook: {url: {vale: 'https://h/hunter2'}}}}\n",
 		hook + "webhook: {url: {value: 'https://h'}, headers: [{Authorization: hunter2}]}}}\n",
 		hook + "webhook: {url: {value: 'https://h'}, headers: 'Authorization: hunter2'}}}\n",
@@ -85,7 +85,7 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		block + "  environment {\n    A: \"hunter2\"\n  }\n}\n",
 		block + "  environment = \"hunter2\"\n}\n",
 		block + "  environment = [\"A=hunter2\"]\n}\n",
-		block + "  env = { A = \"hunter2\" }\n}\n",
+		block + "  envs = { A = \"hunter2\" }\n}\n",
 		"web {\n  listen = [\"unix:///x\"]\n  auth_token = hunter2\n}\n",
 		"web {\n  listen = [\"unix:///x\"]\n  auth_tokn = \"hunter2\"\n}\n",
 		"web {\n  listen = [\"unix:///x\"]\n  auth_token {\n    val = \"hunter2\"\n  }\n}\n",
@@ -210,11 +210,12 @@ func TestValuesOfUnknownKeysAreHidden(t *testing.T) {
 
 func TestMisplacedKeyNamesTheNearestPlace(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
-		{"a.yaml", "onProblem: {slack: x}", "onProblem.report.slack"},
-		{"a.yaml", "cluster: {onTrouble: {slack: x}}", "cluster.onTrouble.report.slack"},
-		{"a.yaml", "defaults: {onMiss: {slack: x}}", "defaults.onMiss.report.slack"},
-		{"a.yaml", "jobs: [{onSuccess: {slack: x}}]", "onSuccess.report.slack"},
-		{"a.hcl", `on_problem { slack = "x" }`, "on_problem.report.slack"},
+		{"a.yaml", "slack: x", "notify.slack"},
+		{"a.yaml", "onProblem: {slack: x}", "onProblem.notify.slack"},
+		{"a.yaml", "cluster: {onTrouble: {slack: x}}", "cluster.onTrouble.notify.slack"},
+		{"a.yaml", "defaults: {onMiss: {slack: x}}", "defaults.onMiss.notify.slack"},
+		{"a.yaml", "jobs: [{onSuccess: {slack: x}}]", "onSuccess.notify.slack"},
+		{"a.hcl", `on_problem { slack = "x" }`, "on_problem.notify.slack"},
 	} {
 		if all := allOutput(t, tt.name, tt.text); !strings.Contains(all, "belongs to "+tt.want+"\n") {
 			t.Errorf("%s: want %s in\n%s", tt.text, tt.want, all)

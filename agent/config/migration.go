@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,18 +11,18 @@ import (
 // unsupported ones.
 
 // onProblemHint is for the keys under which other programs configure their alerts.
-const onProblemHint = "to choose who is told about problems, write onProblem at the top level"
+const onProblemHint = "to be told about problems, write notify at the top level; onProblem.routes has separate receivers for some jobs"
 
 // migrationHints maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
 var migrationHints = map[string]string{
-	"jobs.concurrencyScope":      "remove this key: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
+	"jobs.concurrencyScope":      "remove this key: with an elected leader, overlap covers the previous leader's runs too",
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove this key: the history records the CPU time and memory of each run",
 	"jobs.archiveOutput":         "remove this key: with a dataDir, all captured output is stored",
 	"jobs.redactArchivedSecrets": "remove this key: secrets are masked unless maskSecrets is false",
 	"jobs.expand":                "write a task for each element, or one task whose command loops over the elements",
 	"jobs.type":                  "write command, sensor or approval",
-	"jobs.secrets":               "list each secret under environment: {key: NAME, fromFile: PATH}",
+	"jobs.secrets":               "list each secret under env: {NAME: {fromFile: PATH}}",
 	"jobs.stateAllowedScopes":    "remove this key, and let the job keep its data in files",
 	"jobs.pool":                  "write uses: [NAME] in the job, and limits: {NAME: SLOTS} at the top level",
 	"jobs.poolSlots":             "remove this key: a run always takes exactly one slot of each limit that the job uses",
@@ -35,7 +36,6 @@ var migrationHints = map[string]string{
 	"push":  "remove this key, and report with webhook, mail or shell",
 	"pools": "write limits: {NAME: SLOTS} at the top level, and uses: [NAME] in the jobs",
 
-	"notify":        onProblemHint,
 	"alerts":        onProblemHint,
 	"notifications": onProblemHint,
 
@@ -67,7 +67,8 @@ func migrationHint(path []step) string {
 		}
 	}
 	name := strings.Join(keys[max(0, len(keys)-2):], ".")
-	return migrationHints[strings.NewReplacer("defaults.", "jobs.", "tasks.", "jobs.").Replace(name)]
+	name = strings.NewReplacer("defaults.", "jobs.", "tasks.", "jobs.", "notify.", "report.").Replace(name)
+	return cmp.Or(migrationHints[name], sectionHints[name])
 }
 
 var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "normal": "0", "above-normal": "-5", "high": "-10"}

@@ -83,6 +83,8 @@ func readHeartbeat(d *decoder, all *node) *Heartbeat {
 	})
 }
 
+const addReceiverHint = "set notify to a URL, or to receivers such as slack or mail"
+
 // readOnProblem reads the section. It returns nil if there are no receivers.
 func readOnProblem(d *decoder, section *node) *OnProblem {
 	if !section.is(mapping) {
@@ -97,10 +99,10 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	case len(section.entries) == 0: // the default mail is turned off on purpose
 	case d.errors > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
-		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".report",
+		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".notify",
 			"add a receiver there for the problems of hosts and of jobs that match no route")
 	default:
-		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", "add a receiver, such as slack or mail, under its report key")
+		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
 	}
 	return nil
 }
@@ -121,9 +123,9 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 	}
 	hint := "defaults apply only to the jobs in this file and in files that include this file"
 	if !hasOnProblem {
-		hint = "to be notified of problems with any job or crontab entry, set " + spell(defaults, "onProblem") + " at the top level"
+		hint = "to be notified of problems with any job or crontab entry, set notify at the top level"
 	}
-	keys := lists.Map(unused, func(e entry) string { return spell(defaults, e.key) })
+	keys := lists.Map(unused, func(e entry) string { return spell(e.value, e.key) })
 	c.note(unused[0].pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
 }
 

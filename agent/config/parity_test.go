@@ -86,6 +86,10 @@ func (w *hclWriter) body(n *node, f *field, without string) {
 		case e.key == without:
 		case k == nil:
 			w.line(e.key + " = " + w.value(e.value, cmp.Or(f.elem, freeValue)))
+		case k.keyed && e.value.kind == mapping:
+			for _, job := range e.value.entries {
+				w.block(k.block+" "+hclString(job.key), job.value, k.elem, "")
+			}
 		case k.block != "" && k.label != "" && e.value.kind == list && len(e.value.items) > 0:
 			for _, item := range e.value.items {
 				w.block(k.block+" "+hclString(item.get(k.label).text), item, k.elem, k.label)

@@ -23,7 +23,11 @@ func (b *jobBuilder) poll() {
 	case b.job.Sensor:
 		b.fail(n.pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
 	case ownRetry != nil && (b.job.DAG == "" || b.job.Retry.Maximum != 0): // Each task of a DAG gets this key.
-		b.fail(n.pos, "poll", "poll and onFailure.retry are mutually exclusive", "remove onFailure.retry, and list further exit codes in poll.codes")
+		key := "onFailure.retry"
+		if ownRetry.isShort() {
+			key = spell(ownRetry, "retry")
+		}
+		b.fail(n.pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
 	case p.For < p.Every:
 		b.fail(n.get("for").pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
 	case len(p.Codes) == 0:

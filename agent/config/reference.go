@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Key is one key of the configuration as the schema has it, for documentation.
 type Key struct {
@@ -14,6 +17,11 @@ type Key struct {
 	// FreeNames is true if the user chooses the names in the mapping. Keys then describes each of its values.
 	FreeNames bool
 
+	// Long is the path of the key that this short key stands for, from the same mapping. It is "" for other keys.
+	Long string
+	// IsURL is true if a URL, or a secret that contains one, may be written as the value.
+	IsURL bool
+
 	Type     string  // for display, e.g. "whole number"
 	Default  *string // the value if the key is absent; nil: none, or see its Keys
 	Required bool    // wherever the mapping around it is written
@@ -21,23 +29,36 @@ type Key struct {
 	Doc
 }
 
-// Schema lists the keys of the top level, each with those below it.
-func Schema() []Key { return describeKeys(fileKeys) }
+// Schema lists the keys of the top level, each with those below it. It omits the short keys.
+func Schema() []Key { return describeKeys(fileKeys, false) }
 
-func describeKeys(f *field) []Key {
+// SchemaWithShortKeys is like Schema, but has each short key in front of the key that contains its long form.
+func SchemaWithShortKeys() []Key { return describeKeys(fileKeys, true) }
+
+func describeKeys(f *field, withShort bool) []Key {
 	if f == nil || f.kind == secretKind {
 		return nil
 	}
 	var keys []Key
 	for _, k := range f.keys {
-		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, FreeNames: k.kind == freeMapKind, Type: typeName(k),
-			Default: k.shownDefault(), Required: k.required, Keys: describeKeys(k), Doc: k.page}
-		if d.Limits == "" && k.bounds.high != 0 {
-			d.Limits = strings.Replace(k.bounds.numbers("> ", "≥ "), "-", "−", 1)
+		for _, short := range f.short {
+			if withShort && short.longPath[0] == k.name {
+				keys = append(keys, describeKey(short, withShort))
+			}
 		}
-		keys = append(keys, d)
+		keys = append(keys, describeKey(k, withShort))
 	}
-	return append(append(keys, describeKeys(f.elem)...), describeKeys(f.other)...)
+	return slices.Concat(keys, describeKeys(f.elem, withShort), describeKeys(f.other, withShort))
+}
+
+func describeKey(k *field, withShort bool) Key {
+	d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, FreeNames: k.kind == freeMapKind, Type: typeName(k),
+		Long: strings.Join(k.longPath, "."), IsURL: k.plain || k.bare != nil || k.listsSecrets(),
+		Default: k.shownDefault(), Required: k.required, Keys: describeKeys(k, withShort), Doc: k.page}
+	if d.Limits == "" && k.bounds.high != 0 {
+		d.Limits = strings.Replace(k.bounds.numbers("> ", "≥ "), "-", "−", 1)
+	}
+	return d
 }
 
 // typeName returns the type shown in the reference.

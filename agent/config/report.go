@@ -61,7 +61,11 @@ func receiver[T any](d *decoder, parent *node, schema *field, key string, check 
 			d.disk.warnIfPublic(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
 		}
 		if k.name == "url" && text != "" && !isHTTP(text) {
-			d.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")
+			written := k.name
+			if n.shortValue {
+				written = f.name
+			}
+			d.fail(v.pos, key+".url", written+" must begin with http:// or https:// and have a host", "")
 		}
 	}
 	if check != nil {

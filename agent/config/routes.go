@@ -103,7 +103,7 @@ func readRoute(d *decoder, n *node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.errors == 0 { // after an error, the receiver may only be malformed
-		d.fail(n.pos, key+".report", "the route "+quote(route.Name)+" has no receiver", "add a receiver, such as slack or mail, under its report key")
+		d.fail(n.pos, key+".report", "the route "+quote(route.Name)+" has no receiver", addReceiverHint)
 	}
 	return route
 }

@@ -67,6 +67,12 @@ type field struct {
 	whole        bool // of durationKind: without fractions of a second
 	plain        bool // of secretKind: a string stands for a mapping with that value
 
+	short    []*field // of mapKind: the short keys that a file may write as well; see shortKeys
+	long     *field   // of a short key: the key that it stands for
+	longPath []string // and the path of that key, from the same mapping
+	bare     *field   // of mapKind: the key whose value may be written in place of the mapping
+	keyed    bool     // of listKind: a mapping may be written, whose keys are the labels of the elements
+
 	info bool // the value is only shown to people, and does not affect what a job does
 
 	since string // the release in which the key or this form of it has appeared; "" if that is long ago
@@ -140,6 +146,10 @@ func object(name string, keys ...*field) *field {
 	for _, k := range keys {
 		f.byName[k.name] = k
 	}
+	f.short = shortKeysOf(f)
+	if len(keys) > 0 && keys[0].plain { // A receiver that needs only a URL may be written as that URL.
+		f.bare = keys[0]
+	}
 	return f
 }
 
@@ -169,6 +179,7 @@ func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; r
 func (f *field) asPairs() *field                { f.pairs, f.block = true, f.hclName; return f }
 func (f *field) wholeSeconds() *field           { f.whole = true; return f }
 func (f *field) orPlain() *field                { f.plain = true; return f }
+func (f *field) orKeyed() *field                { f.keyed = true; return f }
 func (f *field) knownAs(names ...string) *field { f.aliases = names; return f }
 func (f *field) or(text string) *field          { f.fallback = &text; return f }
 func (f *field) orEmpty() *field                { f.empty = true; return f }
@@ -225,10 +236,28 @@ func (f *field) compound() *field { return cmp.Or(f.other, f) }
 // key returns the field of one key of a mapping, or nil.
 func (f *field) key(name string) *field { return f.byName[name] }
 
+// writable returns all keys that a file may write in a mapping. If the mapping may be written as one secret, they
+// include the keys of that secret.
+func (f *field) writable() []*field {
+	switch {
+	case f.bare != nil:
+		return slices.Concat(f.keys, cmp.Or(f.bare.elem, f.bare).keys)
+	case f.short != nil:
+		return slices.Concat(f.keys, f.short)
+	}
+	return f.keys
+}
+
+// offered returns the keys of a mapping that hints name, which are the short ones where both exist.
+func (f *field) offered() []*field {
+	nested := slices.DeleteFunc(slices.Clone(f.short), func(k *field) bool { return len(k.longPath) == 1 })
+	return append(lists.Map(f.keys, f.preferred), nested...)
+}
+
 // alias returns the field that other programs give this name, or nil.
 func (f *field) alias(name string) *field {
 	plain := plainWord(name)
-	for _, k := range f.keys {
+	for _, k := range f.offered() {
 		if slices.ContainsFunc(k.aliases, func(a string) bool { return plainWord(a) == plain }) {
 			return k
 		}
@@ -262,7 +291,7 @@ func (f *field) listElem() *field {
 	if f.kind == anyKind {
 		return f // which may be sensitive
 	}
-	for _, form := range []*field{f, f.other, f.several} {
+	for _, form := range []*field{f, f.other, f.several, f.bare} {
 		if form != nil && form.kind == listKind {
 			return form.elem
 		}
@@ -286,6 +315,9 @@ func (f *field) visit(d dialect, path string, what func(path string, k *field)) 
 			k.visit(d, path+k.spelled(d)+".", what)
 		}
 	}
+	for _, k := range f.short {
+		what(path, k)
+	}
 	f.elem.visit(d, path, what)
 	f.other.visit(d, path, what)
 }
@@ -298,13 +330,13 @@ func (f *field) spelled(d dialect) string {
 	return f.name
 }
 
-// keyNames returns the keys of a mapping as a file of the given language spells them.
-func (f *field) keyNames(d dialect) (names []string) {
-	for _, k := range f.keys {
-		names = append(names, k.spelled(d))
-	}
-	return names
+// spelledAll returns the names of keys as a file of the given language spells them.
+func spelledAll(keys []*field, d dialect) []string {
+	return lists.Map(keys, func(k *field) string { return k.spelled(d) })
 }
+
+// keyNames returns the offered keys of a mapping as a file of the given language spells them.
+func (f *field) keyNames(d dialect) []string { return spelledAll(f.offered(), d) }
 
 // noun returns the field's type for messages.
 func (f *field) noun() string {
@@ -314,10 +346,10 @@ func (f *field) noun() string {
 	case eitherKind:
 		return f.elem.noun() + " or " + f.other.noun()
 	}
-	if f.pairs {
+	if f.pairs || f.keyed {
 		return "a mapping or a list"
 	}
-	if f.plain {
+	if f.plain || f.bare != nil {
 		return "a URL or a mapping"
 	}
 	if f.whole {
@@ -363,12 +395,15 @@ func plural(list []string, one, many string) string {
 	return many
 }
 
-// hclKey returns the field that a file spells name, or nil.
-func (f *field) hclKey(name string) *field {
-	for _, k := range f.keys {
-		if k.hclName == name {
-			return k
-		}
+// spelledKey returns the writable key that a file of the given language spells name, or nil.
+func (f *field) spelledKey(name string, d dialect) *field {
+	matches := func(k *field) bool { return k.spelled(d) == name }
+	if i := slices.IndexFunc(f.keys, matches); i >= 0 { // This common case needs no allocation.
+		return f.keys[i]
+	}
+	all := f.writable()
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i]
 	}
 	return nil
 }

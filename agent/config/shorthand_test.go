@@ -127,11 +127,11 @@ func TestMistakesInMappingOfVariables(t *testing.T) {
 
 func TestHintsForKeysOfOtherPrograms(t *testing.T) {
 	for file, want := range map[goldenFile]string{
-		yamlFile(oneJob(plainJob + ", retries: 3")):                       "did you mean onFailure.retry.maximumRetries?",
-		yamlFile(oneJob(plainJob + ", onFailure: {retry: {retries: 3}}")): "did you mean maximumRetries?",
+		yamlFile(oneJob(plainJob + ", maxRetries: 3")):                    "did you mean retries?",
+		yamlFile(oneJob(plainJob + ", onFailure: {retry: {retries: 3}}")): "this key belongs at the same level as the job's command",
 		yamlFile(oneJob(plainJob + ", needs: [b]")):                       "did you mean after?",
-		yamlFile("defaults: {retries: 3}"):                                "did you mean onFailure.retry.maximumRetries?",
-		{"a.hcl", "defaults {\n  retries = 3\n}\n"}:                       "did you mean on_failure.retry.maximum_retries?",
+		yamlFile("defaults: {maximumRetries: 3}"):                         "did you mean retries?",
+		{"a.hcl", "defaults {\n  initial_delay = 3\n}\n"}:                 "did you mean retry_delay?",
 	} {
 		_, ds := loadFiles(t, testHost{}, file)
 		require.Len(t, ds.Errors(), 1, "errors in %s", file.text)

@@ -38,6 +38,12 @@ type node struct {
 	bad      bool // already reported as invalid; suppresses further errors
 	repeated bool // a copy of a value of the job before, so checks and searches skip it
 	null     bool // the text is one of YAML's words for no value, without quotes
+
+	// shortValue is set if the parser has returned a shorter form of this value, such as a URL for a receiver.
+	shortValue bool
+	// writtenAs is the short key that has produced this value, or one of the mappings around it. It is nil for other values.
+	writtenAs *field
+
 	pos
 	text    string  // of scalars, as written: nothing is typed before the schema does
 	entries []entry // of mappings, in order, keys unique
@@ -185,8 +191,11 @@ func inFile(path string) pos { return pos{src: &source{name: path}} }
 // fileLine returns file:line.
 func fileLine(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
 
-// spell returns a key as the file of a node spells it.
+// spell returns a key as the file of a node spells it. That is the short key if the node was written with it.
 func spell(n *node, key string) string {
+	if n.isShort() && slices.Contains(n.writtenAs.longPath, key) {
+		key = n.writtenAs.name
+	}
 	if n != nil && n.src != nil {
 		return n.src.spell(key)
 	}
@@ -203,7 +212,9 @@ func mergedIn(buffer []entry, inherited, own *node, f *field) *node {
 	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
 		return cmp.Or(own, inherited)
 	case f.pairs && own.kind == list:
-		items := lastByKey(slices.Concat(inherited.items, own.items), func(item *node) string { return item.str("key") })
+		all := slices.Concat(inherited.items, own.items)
+		inheritPath(all[:len(inherited.items)], all[len(inherited.items):])
+		items := lastByKey(all, func(item *node) string { return item.str("key") })
 		return &node{kind: list, pos: own.pos, items: items}
 	case len(inherited.entries) == 0:
 		return own

@@ -1,6 +1,7 @@
 package notifier
 
 import (
+	"os"
 	"slices"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -47,7 +48,7 @@ func (r Sender) Resume() {
 // storedEvent rebuilds the event of a finished run from its record.
 func (r Sender) storedEvent(job *jobspec.Job, of *history.Run) scheduler.Event {
 	e := scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
-	for _, v := range job.Environment {
+	for _, v := range job.Variables(os.Environ()) {
 		e.Environ = append(e.Environ, v.Key+"="+v.Value)
 	}
 	return e

@@ -95,6 +95,8 @@ type Job struct {
 	// Environment is merged from env_file, defaults, the job and Parameters, in that order. Jobs may
 	// share the slice.
 	Environment []EnvVar
+	// LiteralPath is set for the entries of crontabs, in whose PATH nothing is expanded. See Variables.
+	LiteralPath bool `json:",omitempty"`
 	// EnvFile is env_file as configured, if this node reads such a file for the job.
 	EnvFile string `json:"-"`
 	// SkippedVariables lists the variables in the lines of EnvFile that are skipped, such as "export A=$B".

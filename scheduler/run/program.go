@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// DefaultPath is searched on Unix when the environment has no PATH.
+const DefaultPath = "/usr/local/bin:/usr/bin:/bin"
+
 var (
 	errNoCommand = errors.New("the command is empty")
 	errNUL       = errors.New("the command or its environment contains a NUL byte")

@@ -10,9 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// defaultPath is searched when the environment has no PATH.
-const defaultPath = "/usr/local/bin:/usr/bin:/bin"
-
 // program returns the file to execute: Argv[0], or what a shell would find under
 // that name with the run's own PATH and directory.
 func (s *Spec) program() (string, error) {
@@ -20,7 +17,7 @@ func (s *Spec) program() (string, error) {
 	if strings.Contains(name, "/") {
 		return name, nil
 	}
-	search := defaultPath
+	search := DefaultPath
 	for _, entry := range s.Env {
 		if value, ok := strings.CutPrefix(entry, "PATH="); ok {
 			search = value

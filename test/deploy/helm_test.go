@@ -53,6 +53,21 @@ func TestHelmChartKeepsTheTextOfJobs(t *testing.T) {
 	}
 }
 
+func TestHelmChartAddsLostAfterToJobsThatSkipOverlaps(t *testing.T) {
+	for values, want := range map[string]bool{
+		"jobs[0].overlap=skip":                                           true,
+		"jobs[0].concurrencyPolicy=Forbid":                               true,
+		"config.defaults.overlap=skip":                                   true,
+		"config.defaults.overlap=skip,jobs[0].concurrencyPolicy=Allow":   false,
+		"config.defaults.concurrencyPolicy=Forbid,jobs[0].overlap=allow": false,
+	} {
+		text := fmt.Sprint(renderChart(t, "configmap.yaml", "--set=jobs[0].name=a,"+values).at("data", "yacron2.yaml"))
+		if strings.Contains(text, "lostAfter: 5m") != want {
+			t.Errorf("with %s, the agents get:\n%s", values, text)
+		}
+	}
+}
+
 func TestHelmChartEndsRunsWithinTheGracePeriod(t *testing.T) {
 	for value, want := range map[string]string{
 		"terminationGracePeriodSeconds=600": "600s",

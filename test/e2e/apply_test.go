@@ -412,3 +412,40 @@ func TestApplyInAClusterThatNodesJoin(t *testing.T) {
 	awaitLeaderRun(t, c.Cluster)
 	mustNotRunTwice(t, c.Cluster, leaderJob)
 }
+
+// Both plan and apply name the node that must be upgraded.
+func TestShortFormsWaitForThePreviousVersionToLeave(t *testing.T) {
+	testutil.Long(t, "builds the previous version")
+	t.Parallel()
+	c := startApplyCluster(t, testcluster.Options{})
+	current, old := c.Nodes[0], c.Nodes[2]
+	restartWith(testcluster.PreviousBinary(t), old)
+	dir := t.TempDir()
+	path, url := filepath.Join(dir, "jobs.yaml"), filepath.Join(t.TempDir(), "url")
+	require.NoError(t, os.WriteFile(url, []byte("http://127.0.0.1:1/"), 0o600))
+	const job = "jobs: {a: {command: 'true', schedule: manual, timeout: 1h}}\n"
+	notify := "notify: {webhook: {fromFile: " + url + "}}\n"
+
+	for setting, text := range map[string]string{"jobs as a mapping": job, "notify": notify + "jobs: []"} {
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		refusal := "these files cannot be applied until all members are upgraded: version 0.12 cannot load " + setting +
+			" (" + path + ":1), and runs on " + old.NodeName + "\n"
+		for _, n := range []*testcluster.Node{current, old} {
+			testcluster.Eventually(t, "the warning of plan on "+n.NodeName, func() error {
+				_, stderr, _ := n.Command("plan", dir)
+				return testcluster.Expect("standard error", stderr, "warning: "+refusal)
+			})
+			out, code := c.apply(n, dir)
+			assert.Equal(t, "error: "+refusal, out, "output of apply on %s", n.NodeName)
+			assert.Equal(t, 1, code, "exit code of apply on %s", n.NodeName)
+		}
+	}
+
+	restartWith("", old)
+	require.NoError(t, os.WriteFile(path, []byte(notify+job), 0o600))
+	testcluster.Eventually(t, "plan no longer warns", func() error {
+		_, stderr, _ := current.Command("plan", dir)
+		return testcluster.Expect("standard error", stderr, "")
+	})
+	c.mustApply(current, 1, dir)
+}

@@ -29,7 +29,29 @@ func keysPage() (string, error) {
 	for _, p := range parts {
 		w.part(p)
 	}
-	return w.text, w.err
+	return w.text + longNames, w.err
+}
+
+// withoutLongKeys removes the keys that have a short name. paths are those that short keys further up stand for.
+func withoutLongKeys(keys []config.Key, paths []string) (kept []config.Key) {
+	for _, k := range keys {
+		if k.Long != "" {
+			paths = append(paths, k.Long)
+		}
+	}
+	for _, k := range keys {
+		var below []string
+		for _, path := range paths {
+			if rest, ok := strings.CutPrefix(path, k.Name+"."); ok {
+				below = append(below, rest)
+			}
+		}
+		if !slices.Contains(paths, k.Name) {
+			k.Keys = withoutLongKeys(k.Keys, below)
+			kept = append(kept, k)
+		}
+	}
+	return kept
 }
 
 type writer struct {
@@ -38,7 +60,7 @@ type writer struct {
 }
 
 func (w *writer) part(p part) {
-	at := config.Key{Keys: config.Schema()}
+	at := config.Key{Keys: withoutLongKeys(config.SchemaWithShortKeys(), nil)}
 	for name := range strings.FieldsSeq(strings.ReplaceAll(p.path, ".", " ")) {
 		i := slices.IndexFunc(at.Keys, func(k config.Key) bool { return k.Name == name })
 		if i < 0 {
@@ -81,10 +103,12 @@ func (w *writer) keys(p part, keys []config.Key, prefix string) {
 		case slices.Contains(p.omit, path):
 		case slices.Contains(p.plain, path):
 			w.keys(p, k.Keys, path+".")
+		case k.Name == "notify":
+			w.entry(p.prefix+path, "[receivers](#reports)", "", sentences(k.About, where))
 		case elsewhere:
 			w.entry(p.prefix+path, typeOf(k), defaultOf(k), sentences(k.About, where))
-		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Name == "report":
-			w.entry(p.prefix+path+".report", "[report](#reports)", "", k.About)
+		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Name == "notify":
+			w.entry(p.prefix+path+".notify", "[receivers](#reports)", "", k.About)
 		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Type == "secret": // one entry says it all
 			w.entry(p.prefix+path+"."+k.Keys[0].Name, typeOf(k.Keys[0]), "", k.About)
 		default:

@@ -30,7 +30,7 @@ func FromYAML(text string) (string, error) {
 	}
 	var w writer
 	w.comment(doc.HeadComment)
-	w.body(doc.Content[0], config.Schema(), "")
+	w.body(doc.Content[0], config.SchemaWithShortKeys(), "")
 	return string(hclwrite.Format([]byte(w.String()))), w.err
 }
 
@@ -86,8 +86,16 @@ func (w *writer) entry(k config.Key, value *yaml.Node, comment string) {
 		w.line("}", "")
 	case k.FreeNames && value.Kind == yaml.MappingNode:
 		w.line(k.HCL+" = "+freeObject(value, k.Keys), comment)
-	case k.Type == "secret":
+	case k.Type == "secret", k.IsURL && (value.Kind != yaml.MappingNode || hasSource(value)):
 		w.line(k.HCL+" = "+secret(value), comment)
+	case k.Label != "" && value.Kind == yaml.MappingNode:
+		w.comment(comment)
+		for pair := range slices.Chunk(value.Content, 2) {
+			w.comment(pair[0].HeadComment)
+			labeled := *pair[1]
+			labeled.Content = append([]*yaml.Node{{Value: k.Label}, pair[0]}, labeled.Content...)
+			w.block(k, &labeled, pair[0].LineComment+pair[1].LineComment)
+		}
 	case k.Block != "" && len(k.Keys) > 0 && value.Kind == yaml.MappingNode:
 		w.block(k, value, comment)
 	case k.Block != "" && k.Block != k.HCL && mappings:
@@ -163,15 +171,30 @@ func child(mapping *yaml.Node, key string) *yaml.Node {
 	return &yaml.Node{}
 }
 
-// secret returns the expression for a mapping with fromFile, fromEnvVar or value.
-func secret(mapping *yaml.Node) string {
-	if path := child(mapping, "fromFile").Value; path != "" {
+// hasSource reports whether a mapping is a secret.
+func hasSource(mapping *yaml.Node) bool {
+	return slices.ContainsFunc([]string{"value", "fromFile", "fromEnvVar"}, func(key string) bool { return child(mapping, key).Kind != 0 })
+}
+
+// secret returns the expression for a mapping with fromFile, fromEnvVar or value, for a plain URL, or for a list of these.
+func secret(n *yaml.Node) string {
+	switch n.Kind {
+	case yaml.ScalarNode:
+		return quoted(n.Value)
+	case yaml.SequenceNode:
+		var parts []string
+		for _, item := range n.Content {
+			parts = append(parts, secret(item))
+		}
+		return "[" + strings.Join(parts, ", ") + "]"
+	}
+	if path := child(n, "fromFile").Value; path != "" {
 		return "file(" + quoted(path) + ")"
 	}
-	if name := child(mapping, "fromEnvVar").Value; name != "" {
+	if name := child(n, "fromEnvVar").Value; name != "" {
 		return "env(" + quoted(name) + ")"
 	}
-	return quoted(child(mapping, "value").Value)
+	return quoted(child(n, "value").Value)
 }
 
 var literal = regexp.MustCompile(`^(true|false|-?(0|[1-9]\d*)(\.\d+)?)$`)

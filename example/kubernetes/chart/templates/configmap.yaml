@@ -8,10 +8,11 @@
 {{- if and .Values.jobsFile (hasKey $config "defaults") (not .Values.jobs) }}
 {{- fail "config.defaults does not apply to jobsFile: move the defaults into that file" }}
 {{- end }}
-{{- /* Without lostAfter, a Leader job with Forbid would wait for a day if the node of its pod dies. */}}
+{{- /* Without lostAfter, a Leader job with "overlap: skip" would wait for a day if the node of its pod dies. */}}
 {{- range $job := .Values.jobs }}
 {{- $keys := merge (deepCopy $job) (deepCopy (default dict $config.defaults)) }}
-{{- if and (eq (toString $keys.concurrencyPolicy) "Forbid") (eq (default "Leader" $keys.clusterPolicy) "Leader") (not (hasKey $keys "lostAfter")) }}
+{{- $overlap := coalesce $job.overlap $job.concurrencyPolicy $keys.overlap $keys.concurrencyPolicy }}
+{{- if and (has (toString $overlap) (list "skip" "Forbid")) (eq (default "Leader" $keys.clusterPolicy) "Leader") (not (hasKey $keys "lostAfter")) }}
 {{- $_ := set $job "lostAfter" "5m" }}
 {{- end }}
 {{- end }}
