@@ -216,16 +216,16 @@ web:
 
 // DevJobs is the YAML of the jobs of Options.Dev, with the settings that most people want.
 const DevJobs = `defaults:
-  concurrencyPolicy: Forbid           # no new run while one is in progress
-  executionTimeout: 1h                # end a run that hangs
+  overlap: skip   # no new run while one is in progress
+  timeout: 1h     # end a run that hangs
 jobs:
-  - name: hello
+  hello:
     command: echo "hello from $YACRON2_NODE, firing $YACRON2_FIRING"
     schedule:
       second: "*/10"
-  - name: sometimes-fails
+  sometimes-fails:
     command: test $(( $(date +%s) / 60 % 2 )) -eq 0
     schedule: "* * * * *"
-    onFailure:
-      retry: {maximumRetries: 2, initialDelay: 2s}
+    retries: 2
+    retryDelay: 2s
 `

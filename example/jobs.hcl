@@ -13,25 +13,23 @@ job "disk-report" {
 job "thumbnails" {
   schedule = "@every 90s"
   command  = ["/usr/local/bin/thumbnails", "--from", "/srv/my pictures"]
-  environment {
+  env {
     THUMBNAIL_SIZE = 512
   }
-  concurrency_policy = "Forbid" # runs never overlap
-  execution_timeout  = 80
-  kill_timeout       = 5
+  overlap      = "skip" # runs never overlap
+  timeout      = 80
+  kill_timeout = 5
 }
 
 # Retries after 10, 20 and 40 seconds, with jitter.
 job "fetch-rates" {
   schedule = "5 */4 * * *"
   command  = "curl --fail --silent --location https://rates.example.org/today > /srv/rates"
+  retries     = 3
+  retry_delay = "10s"
   on_failure {
     retry {
-      maximum_retries    = 3
-      initial_delay      = 10
-      maximum_delay      = 300
-      backoff_multiplier = 2
-      jitter             = 0.2
+      jitter = 0.2
     }
   }
 }
@@ -49,8 +47,8 @@ job "invoices" {
 
 # Once, when the agent starts.
 job "warm-cache" {
-  schedule          = "@reboot"
-  command           = "/usr/local/bin/warm-cache"
-  working_directory = "/srv"
-  cluster_policy    = "EveryNode"
+  schedule       = "@reboot"
+  command        = "/usr/local/bin/warm-cache"
+  workdir        = "/srv"
+  cluster_policy = "EveryNode"
 }

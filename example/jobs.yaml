@@ -4,36 +4,38 @@ defaults:
 
 jobs:
   # A string is passed to the shell ...
-  - name: disk-report
+  disk-report:
     schedule: "0 7 * * mon-fri"
     command: df -h / /srv | tail -n +2 | sort -k5
 
   # ... and a list is executed directly.
-  - name: thumbnails
+  thumbnails:
     schedule: "@every 90s"
     command: [/usr/local/bin/thumbnails, --from, /srv/my pictures]
-    environment:
-      - {key: THUMBNAIL_SIZE, value: "512"}
-    concurrencyPolicy: Forbid      # runs never overlap
-    executionTimeout: 80
+    env:
+      THUMBNAIL_SIZE: "512"
+    overlap: skip  # runs never overlap
+    timeout: 80
     killTimeout: 5
 
   # Retries after 10, 20 and 40 seconds, with jitter.
-  - name: fetch-rates
+  fetch-rates:
     schedule: "5 */4 * * *"
     command: curl --fail --silent --location https://rates.example.org/today > /srv/rates
+    retries: 3
+    retryDelay: 10s
     onFailure:
-      retry: {maximumRetries: 3, initialDelay: 10, maximumDelay: 300, backoffMultiplier: 2, jitter: 0.2}
+      retry: {jitter: 0.2}
 
   # The last working day of a month, on time or not at all.
-  - name: invoices
+  invoices:
     schedule: {minute: "30", hour: "17", dayOfMonth: LW}
     command: /usr/local/bin/invoices
     startingDeadline: 0
 
   # Once, when the agent starts.
-  - name: warm-cache
+  warm-cache:
     schedule: "@reboot"
     command: /usr/local/bin/warm-cache
-    workingDirectory: /srv
+    workdir: /srv
     clusterPolicy: EveryNode

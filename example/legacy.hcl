@@ -3,7 +3,7 @@
 defaults {
   shell    = "/bin/bash"
   timezone = "Europe/Berlin"
-  environment {
+  env {
     SHELL   = "/bin/bash"
     CRON_TZ = "Europe/Berlin"
   }

@@ -3,12 +3,12 @@
 defaults:
   shell: /bin/bash
   timezone: Europe/Berlin
-  environment:
-    - {key: SHELL, value: /bin/bash}
-    - {key: CRON_TZ, value: Europe/Berlin}
+  env:
+    SHELL: /bin/bash
+    CRON_TZ: Europe/Berlin
 
 jobs:
-  - {name: "legacy.crontab:5", schedule: "*/10 * * * *", command: /usr/local/bin/mail-queue --flush}
-  - {name: "legacy.crontab:6", schedule: "0 6 * * mon-fri", command: /usr/local/bin/report --date $(date +%F)}
-  - {name: "legacy.crontab:7", schedule: "0 16 1,15 * fri", dayMatch: or, command: /usr/local/bin/pay}
-  - {name: "legacy.crontab:8", schedule: "@midnight", command: find /tmp -mtime +7 -delete}
+  "legacy.crontab:5": {schedule: "*/10 * * * *", command: /usr/local/bin/mail-queue --flush}
+  "legacy.crontab:6": {schedule: "0 6 * * mon-fri", command: /usr/local/bin/report --date $(date +%F)}
+  "legacy.crontab:7": {schedule: "0 16 1,15 * fri", dayMatch: or, command: /usr/local/bin/pay}
+  "legacy.crontab:8": {schedule: "@midnight", command: find /tmp -mtime +7 -delete}

@@ -11,15 +11,15 @@ job "billing" {
   schedule       = "0 2 1 * *"
   command        = "/usr/local/bin/billing"
   capture_stdout = true
+  retries        = 2
+  retry_delay    = "60s"
 
   on_failure {
     retry {
-      maximum_retries    = 2
-      initial_delay      = 60
       maximum_delay      = 600
       backoff_multiplier = 5
     }
-    report {
+    notify {
       sentry {
         dsn         = env("SENTRY_DSN")
         environment = "production"
@@ -32,7 +32,7 @@ job "billing" {
   }
 
   on_permanent_failure {
-    report {
+    notify {
       mail {
         from      = "cron@example.org"
         to        = "billing@example.org, ops@example.org"
@@ -47,7 +47,7 @@ job "billing" {
   }
 
   on_success {
-    report {
+    notify {
       shell {
         command = "echo \"$YACRON2_JOB_NAME ended at $(date)\" >> /var/log/billing"
       }
@@ -55,7 +55,7 @@ job "billing" {
   }
 
   on_miss {
-    report {
+    notify {
       webhook {
         url  = env("CHAT_URL")
         body = "{\"text\": {{ (\"missed: \" ~ name) | tojson }}}"
@@ -70,10 +70,8 @@ job "billing" {
   }
 
   on_late {
-    report {
-      slack {
-        url = env("SLACK_URL")
-      }
+    notify {
+      slack = env("SLACK_URL")
     }
   }
 }

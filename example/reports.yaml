@@ -3,19 +3,21 @@ defaults:
   statsd: {prefix: cron.web, host: 127.0.0.1, port: 8125}
 
 jobs:
-  - name: billing
+  billing:
     schedule: "0 2 1 * *"
     command: /usr/local/bin/billing
     captureStdout: true
+    retries: 2
+    retryDelay: 60s
     onFailure:
-      retry: {maximumRetries: 2, initialDelay: 60, maximumDelay: 600, backoffMultiplier: 5}
-      report:
+      retry: {maximumDelay: 600, backoffMultiplier: 5}
+      notify:
         sentry:
           dsn: {fromEnvVar: SENTRY_DSN}
           environment: production
           extra: {team: billing, oncall: true}
     onPermanentFailure:
-      report:
+      notify:
         mail:
           from: cron@example.org
           to: billing@example.org, ops@example.org
@@ -26,16 +28,16 @@ jobs:
           password: {fromFile: /etc/yacron2/mail-password}
           subject: "{{ name }} has failed for good: {{ fail_reason }}"
     onSuccess:
-      report:
+      notify:
         shell:
           command: echo "$YACRON2_JOB_NAME ended at $(date)" >> /var/log/billing
     onMiss:
-      report:
+      notify:
         webhook:
           url: {fromEnvVar: CHAT_URL}
           body: '{"text": {{ ("missed: " ~ name) | tojson }}}'
     # monthly, so 32 days without a success are too many
     sla: {maxTimeSinceSuccessSeconds: 2764800, maxRuntimeSeconds: 7200}
     onLate:
-      report:
-        slack: {url: {fromEnvVar: SLACK_URL}}
+      notify:
+        slack: {fromEnvVar: SLACK_URL}

@@ -198,7 +198,9 @@ func TestCommandsOfTheManualKeepTheirEffects(t *testing.T) {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {
-			var file struct{ Jobs []struct{ Command any } }
+			var file struct {
+				Jobs map[string]struct{ Command any }
+			}
 			_ = yaml.Unmarshal(block[1], &file) // Some blocks are not job files.
 			for _, job := range file.Jobs {
 				if line, ok := job.Command.(string); ok {

@@ -43,9 +43,9 @@ func (s subject) failureAdvice(run *Failure) string {
 	silentExit := run.Outcome == api.OutcomeFailure && run.ExitCode != nil && *run.ExitCode == 1 && run.OutputLines == 0
 	switch {
 	case mayBeLocked && s.Definition.InMachineCrontab:
-		return ifLocked + "set concurrencyPolicy: Forbid in crontabs.overrides. " + afterFix
+		return ifLocked + "set overlap: skip in crontabs.overrides. " + afterFix
 	case mayBeLocked && s.IsConfiguredEntry:
-		return ifLocked + "turn the entry into a job with concurrencyPolicy: Forbid. " + afterFix
+		return ifLocked + "turn the entry into a job with overlap: skip. " + afterFix
 	case silentExit && s.Definition.InMachineCrontab:
 		return ifNormal + "add it to failsWhen.exceptCodes in crontabs.overrides. " + afterFix
 	case silentExit && s.IsConfiguredEntry:

@@ -1,8 +1,8 @@
 jobs:
-  - name: invoices # on one of the voters
+  invoices: # on one of the voters
     schedule: "0 6 * * mon-fri"
     command: echo sending invoices
-  - name: sitemap # on one of the workers
+  sitemap: # on one of the workers
     schedule: "@hourly"
     command: echo writing the sitemap
     nodes: [worker]

@@ -5,29 +5,31 @@ defaults:
 
 jobs:
   # Once per firing, on the leader, or not at all.
-  - name: send
+  send:
     schedule: "@every 5s"
     command: echo "invoices sent by $YACRON2_NODE for $YACRON2_FIRING"
     clusterPolicy: Leader
-    concurrencyPolicy: Forbid
-    lostAfter: 1m # Forbid stops waiting for a run on a dead node
+    overlap: skip
+    lostAfter: 1m # overlap: skip stops waiting for a run on a dead node
 
   # At least once; on both sides during a network partition.
-  - name: renew
+  renew:
     schedule: "@every 5s"
     command: echo "certificate renewed by $YACRON2_NODE"
     clusterPolicy: PreferLeader
 
   # On every node.
-  - name: rotate
+  rotate:
     schedule: "@every 5s"
     command: echo "log of $YACRON2_NODE rotated"
     clusterPolicy: EveryNode
 
   # Fails, and is tried again on the node that failed.
-  - name: flaky
+  flaky:
     command: test $((YACRON2_ATTEMPT % 2)) = 0
     schedule: "@every 20s"
     clusterPolicy: Leader
+    retries: 2
+    retryDelay: 2s
     onFailure:
-      retry: {maximumRetries: 2, initialDelay: 2, maximumDelay: 4, backoffMultiplier: 2}
+      retry: {maximumDelay: 4}

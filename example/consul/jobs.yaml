@@ -4,19 +4,19 @@ defaults:
   captureStdout: true
 
 jobs:
-  - name: send
+  send:
     schedule: "@every 5s"
     command: echo "invoices sent by $YACRON2_NODE with token $YACRON2_FENCING_TOKEN"
     clusterPolicy: Leader
-    concurrencyPolicy: Forbid
-    lostAfter: 1m # Forbid stops waiting for a run on a dead node
+    overlap: skip
+    lostAfter: 1m # overlap: skip stops waiting for a run on a dead node
 
-  - name: renew
+  renew:
     schedule: "@every 5s"
     command: echo "certificate renewed by $YACRON2_NODE"
     clusterPolicy: PreferLeader
 
-  - name: rotate
+  rotate:
     schedule: "@every 5s"
     command: echo "log of $YACRON2_NODE rotated"
     clusterPolicy: EveryNode

@@ -8,56 +8,56 @@ x-crunch: &crunch |
 defaults:
   utc: true
   captureStdout: true
-  concurrencyPolicy: Forbid
-  executionTimeout: 50
+  overlap: skip
+  timeout: 50
   clusterPolicy: Leader
 
 jobs:
-  - name: crunch-00
+  crunch-00:
     schedule: "0 * * * * * *"
     command: *crunch
-  - name: crunch-01
+  crunch-01:
     schedule: "5 * * * * * *"
     command: *crunch
-  - name: crunch-02
+  crunch-02:
     schedule: "10 * * * * * *"
     command: *crunch
-  - name: crunch-03
+  crunch-03:
     schedule: "15 * * * * * *"
     command: *crunch
-  - name: crunch-04
+  crunch-04:
     schedule: "20 * * * * * *"
     command: *crunch
-  - name: crunch-05
+  crunch-05:
     schedule: "25 * * * * * *"
     command: *crunch
-  - name: crunch-06
+  crunch-06:
     schedule: "30 * * * * * *"
     command: *crunch
-  - name: crunch-07
+  crunch-07:
     schedule: "35 * * * * * *"
     command: *crunch
-  - name: crunch-08
+  crunch-08:
     schedule: "40 * * * * * *"
     command: *crunch
-  - name: crunch-09
+  crunch-09:
     schedule: "45 * * * * * *"
     command: *crunch
-  - name: crunch-10
+  crunch-10:
     schedule: "50 * * * * * *"
     command: *crunch
-  - name: crunch-11
+  crunch-11:
     schedule: "55 * * * * * *"
     command: *crunch
 
-  - name: invoices
+  invoices:
     schedule: "@every 10s"
     command: echo "invoices sent by $YACRON2_NODE"
-  - name: renewal
+  renewal:
     schedule: "@every 15s"
     command: echo "certificate renewed by $YACRON2_NODE"
     clusterPolicy: PreferLeader
-  - name: rotation
+  rotation:
     schedule: "@every 30s"
     command: echo "log of $YACRON2_NODE rotated"
     clusterPolicy: EveryNode

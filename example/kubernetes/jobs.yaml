@@ -4,19 +4,19 @@ defaults:
   captureStdout: true
 
 jobs:
-  - name: send
+  send:
     schedule: "* * * * *"
     command: echo "invoices sent by $YACRON2_NODE for $YACRON2_FIRING"
     clusterPolicy: Leader
-    concurrencyPolicy: Forbid
-    lostAfter: 1m # Forbid stops waiting for a run on a dead node
+    overlap: skip
+    lostAfter: 1m # overlap: skip stops waiting for a run on a dead node
 
-  - name: renew
+  renew:
     schedule: "* * * * *"
     command: echo "certificate renewed by $YACRON2_NODE"
     clusterPolicy: PreferLeader
 
-  - name: rotate
+  rotate:
     schedule: "*/5 * * * *"
     command: echo "log of $YACRON2_NODE rotated"
     clusterPolicy: EveryNode

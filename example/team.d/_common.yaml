@@ -4,6 +4,5 @@ defaults:
   timezone: Europe/Berlin
   env_file: common.env
   onPermanentFailure:
-    report:
-      webhook:
-        url: {fromEnvVar: CHAT_URL}
+    notify:
+      webhook: {fromEnvVar: CHAT_URL}

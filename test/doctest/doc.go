@@ -4,7 +4,7 @@
 //
 // Every indented code block runs in "sh -e" and must succeed. A YAML block whose
 // first line is a comment with a path in /etc is written to that path on every node, with
-// the node's name and yacron-a swapped. A path in jobs/ is written to the workstation.
+// the node's name and yacron-a swapped. A relative path is written to the workstation.
 // A block after the comment
 //
 //	<!-- prints: REGEXP -->

@@ -55,7 +55,7 @@ var (
 	nodes      = []string{"yacron-a", "yacron-b", "yacron-c"}
 	systemPath = regexp.MustCompile(`/(etc|run|usr/bin|var)/`)
 	hostName   = regexp.MustCompile(`[$\w-]+\.example\.org`)
-	fileName   = regexp.MustCompile(`^# ((?:/etc|jobs)/\S+)\n`)
+	fileName   = regexp.MustCompile(`^# (\S+)\n`)
 )
 
 // machines are the workstation and the nodes that the pages describe.

@@ -73,6 +73,12 @@ func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	setUp := slices.Concat(readClusterWithJobs(t), readSection(t, "fleets.md", "2. Add the web servers")[:2])
 	replaceText(setUp, version.Version, testcluster.PreviousVersion)
+	namedJob := regexp.MustCompile(`(?m)^  ([\w-]+):`)
+	for i, b := range setUp {
+		if strings.Contains(b.text, "\njobs:\n") { // The previous release needs a list.
+			setUp[i].text = namedJob.ReplaceAllString(b.text, "  - name: $1")
+		}
+	}
 	c := buildCluster(t, testcluster.PreviousBinary(t), setUp, "web1", "web2")
 	c.unpackArchive(workstation)
 	c.follow(workstation, readSection(t, "upgrade.md", "Upgrade one node at a time")...)

@@ -3,4 +3,4 @@ defaults:
   timezone: Europe/Berlin
   captureStdout: true
   streamPrefix: "[{job_name} {stream_name}] "
-  executionTimeout: 60
+  timeout: 60

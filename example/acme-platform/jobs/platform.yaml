@@ -4,17 +4,17 @@ defaults:
   clusterPolicy: EveryNode
 
 jobs:
-  - name: platform/rotate-logs
+  platform/rotate-logs:
     schedule: "15,45 * * * * * *"
     command: echo "logs of $YACRON2_NODE rotated"
 
-  - name: platform/hello
+  platform/hello:
     schedule: "@reboot"
     command: echo "$YACRON2_NODE is up"
 
   # Hangs until its time limit ends it.
-  - name: platform/stuck
+  platform/stuck:
     schedule: "50 * * * * * *"
     command: sleep 3600
-    executionTimeout: 3
+    timeout: 3
     killTimeout: 1

@@ -4,24 +4,24 @@ defaults:
   clusterPolicy: PreferLeader
 
 jobs:
-  - name: shop/warm-cache
+  shop/warm-cache:
     schedule: "@every 5s"
     command: echo "cache warm"
 
-  - name: shop/reindex
+  shop/reindex:
     schedule: "10,40 * * * * * *"
     command: |
       i=0; while [ $i -lt 500000 ]; do i=$((i + 1)); done
       echo "$i articles indexed"
-    concurrencyPolicy: Replace
+    overlap: replace
 
-  - name: shop/newsletter
+  shop/newsletter:
     schedule: "30 * * * * * *"
     command: echo "newsletter of $YACRON2_FIRING sent"
     clusterPolicy: Leader
 
   # Runs once per job set, on one node.
-  - name: shop/migrate
+  shop/migrate:
     schedule: "@reboot"
     command: echo "tables migrated by $YACRON2_NODE"
     clusterPolicy: Leader

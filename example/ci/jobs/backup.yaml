@@ -1,4 +1,4 @@
 jobs:
-  - name: backup
+  backup:
     command: echo "backing up"
     schedule: "0 4 * * *"

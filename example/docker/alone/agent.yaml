@@ -26,12 +26,12 @@ dataDir: /var/lib/yacron2
 shutdownTimeout: 60s
 
 jobs:
-  - name: greet
+  greet:
     schedule: "*/10 * * * * * *"
     timezone: Asia/Tokyo
     command: echo "run $YACRON2_RUN_ID begins at $(TZ=Asia/Tokyo date +%T%z)"
 
   # The agent is PID 1 in the container, and reaps the orphan that this job leaves.
-  - name: leave
+  leave:
     schedule: "*/15 * * * * * *"
     command: setsid sleep 1 >/dev/null 2>&1 & echo "left $!"

@@ -2,11 +2,11 @@
 # Most people want these defaults. They apply to the jobs of the file that has them:
 #
 #     defaults:
-#       concurrencyPolicy: Forbid           # no new run while one is in progress
-#       executionTimeout: 1h                # end a run that hangs
-#       timezone: Europe/Berlin             # otherwise schedules are in UTC
+#       overlap: skip             # no new run while one is in progress
+#       timeout: 1h               # end a run that hangs
+#       timezone: Europe/Berlin   # otherwise schedules are in UTC
 #     jobs:
-#       - name: backup
+#       backup:
 #         schedule: "15 3 * * *"
 #         command: /usr/local/bin/backup
 #
