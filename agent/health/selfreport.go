@@ -105,6 +105,24 @@ func (r *SelfReport) AddFormerNames() {
 	}
 }
 
+// NameOf returns the name by which the reporting node knows a job. It differs from the job's name only while a rename is being
+// rolled out, and the job has a problem there.
+func (r *SelfReport) NameOf(job *jobspec.Job) string {
+	report, isListed := r.Jobs[job.Name]
+	if _, hasFormerName := r.Jobs[job.RenamedFrom]; !isListed && hasFormerName {
+		return job.RenamedFrom
+	}
+	if report.RenamedFrom != job.Name {
+		return job.Name
+	}
+	for name, other := range r.Jobs {
+		if other.RenamedFrom == job.Name && name != job.Name {
+			return name
+		}
+	}
+	return job.Name
+}
+
 // OfJob returns the report of a job. The reporting node may still know the job by its former name.
 func (r *SelfReport) OfJob(job *jobspec.Job) JobReport {
 	if report, ok := r.Jobs[job.Name]; ok || job.RenamedFrom == "" {

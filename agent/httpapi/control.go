@@ -46,7 +46,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(q.Job) + " now")
 	case node != h.local.Name():
-		answer, err = h.peers.Run(r.Context(), node, q) // It has its own time limits.
+		answer, err = h.peers.Run(r.Context(), node, h.inWordsOf(node, job.Job, q)) // It has its own time limits.
 		if err != nil && !peer.IsRefusal(err) {
 			err = cmp.Or(h.local.checkConnected(node), unconfirmed(err.Error()))
 		}
@@ -63,6 +63,14 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 		h.actions.keep(r, runAction(q, asked, answer), jobError(q.Job, err))
 	}
 	return answer, err
+}
+
+// inWordsOf gives a repair or a dismissal the name by which a different node knows the job.
+func (h *controlRoutes) inWordsOf(node string, job *jobspec.Job, q peer.RunRequest) peer.RunRequest {
+	if q.Repair != nil || q.Dismiss != nil {
+		q.Job = h.catalog.NameOn(node, job)
+	}
+	return q
 }
 
 // defaultNode returns the owner of the job for a round of a chain, for a repair, and for a firing that can't run on this

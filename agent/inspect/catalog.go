@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // OnHost returns the own job of another host.
@@ -76,6 +77,12 @@ func (in *Inspector) Dismissals(job *scheduler.JobStatus, node string) history.D
 		}
 	}
 	return list
+}
+
+// NameOn returns the name by which a different host knows a job; see health.SelfReport.NameOf.
+func (in *Inspector) NameOn(host string, job *jobspec.Job) string {
+	report, _ := hostjobs.ReportOf(in.cfg.History.Host(host))
+	return report.NameOf(job)
 }
 
 // RecordsFrom returns the instant before which a job may have run without a record on this node; zero if there is no

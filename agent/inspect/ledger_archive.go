@@ -152,7 +152,7 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	if earlier != nil {
 		reach = func() time.Time { return earlier.cut }
 	}
-	records, err := s.storedLoader(src, c)
+	records, err := s.storedLoader(src)
 	if err == nil {
 		o.from, err = records.load(src, c, reach)
 	}

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/ledger"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
@@ -50,8 +52,8 @@ func (s *snapshot) newLoader(subsets map[archive.Source]archive.Subset) *loader 
 }
 
 // storedLoader returns a loader for one chain. It does not wait for pending writes, whose records are among the recent ones.
-func (s *snapshot) storedLoader(src chainSource, c *ledger.Chain) (*loader, error) {
-	subsets, ok := s.cfg.Archive.SplitStored(sortedSet(s.recordNames(src, c)), ledgerKinds...)
+func (s *snapshot) storedLoader(src chainSource) (*loader, error) {
+	subsets, ok := s.cfg.Archive.SplitStored(s.recordNames(src), ledgerKinds...)
 	if !ok {
 		return nil, errArchiveBusy
 	}
@@ -60,23 +62,25 @@ func (s *snapshot) storedLoader(src chainSource, c *ledger.Chain) (*loader, erro
 	return l, nil
 }
 
-// recordNames returns the names under which the jobs of a chain may have records. The recent runs show a name that only other
-// nodes have loaded so far.
-func (s *snapshot) recordNames(src chainSource, c *ledger.Chain) (names []string) {
-	for i, status := range src.members {
-		names = append(names, s.namesOfRecords(status, c.Jobs[i])...)
+// recordNames returns the names under which the jobs of a chain may have records.
+func (s *snapshot) recordNames(src chainSource) (names []string) {
+	for _, status := range src.members {
+		names = append(names, s.namesOn(src.host, status)...)
 	}
-	return names
+	return sortedSet(names)
 }
 
-func (s *snapshot) namesOfRecords(status *scheduler.JobStatus, j *ledger.Job) []string {
-	names := s.namesOf(status)
-	for _, run := range j.Runs {
-		if !slices.Contains(names, run.Job) {
-			names = append(names, run.Job)
-		}
+// namesOn is namesOf with the name by which a host knows the job.
+func (s *snapshot) namesOn(host string, job *scheduler.JobStatus) []string {
+	return lists.Distinct(append(s.namesOf(job), s.nameOn(host, job.Job)))
+}
+
+// nameOn returns the name by which a host knows a job, as far as the snapshot has that host.
+func (s *snapshot) nameOn(host string, job *jobspec.Job) string {
+	if others := s.otherHosts[host]; len(others) > 0 {
+		return others[0].Report.NameOf(job)
 	}
-	return names
+	return job.Name
 }
 
 func (l *loader) source(job, node string) *recordSource {
@@ -123,7 +127,7 @@ func (l *loader) limitTo(period history.Span) error {
 // load adds the archived records of a chain to its recent records, newest first, back to the firing that reach returns. It
 // calls reach repeatedly, because the added records can change the answer. It returns the time from which c has all records.
 func (l *loader) load(src chainSource, c *ledger.Chain, reach func() time.Time) (from time.Time, err error) {
-	source, add := l.sourceOf(sortedSet(l.recordNames(src, c)), src.host), l.adder(src, c)
+	source, add := l.sourceOf(l.recordNames(src), src.host), l.adder(src, c)
 	if !l.end.IsZero() {
 		later, err := l.cfg.Archive.Following(source.archived, l.end, l.endsSearch)
 		if err != nil {
@@ -155,7 +159,7 @@ func (l *loader) load(src chainSource, c *ledger.Chain, reach func() time.Time) 
 func (l *loader) adder(src chainSource, c *ledger.Chain) func(history.Record) {
 	positions, hasEnded := make(map[string][]int), make(map[string]bool)
 	for i, j := range c.Jobs {
-		for _, name := range l.namesOfRecords(src.members[i], j) {
+		for _, name := range l.namesOn(src.host, src.members[i]) {
 			positions[name] = append(positions[name], i)
 		}
 		for _, run := range j.Runs {
@@ -203,7 +207,8 @@ func (s *snapshot) belongsTo(record history.Record, src chainSource, job *schedu
 	if job.Host != "" || job.Job.Entry != nil || job.Job.Crontab != nil {
 		return slices.Contains(job.AllNames(name), record.Job()) && job.Has(name, record)
 	}
-	return s.cfg.History.JobOf(record) == name
+	recorded := s.cfg.History.JobOf(record)
+	return recorded == name || recorded == s.nameOn(src.host, job.Job)
 }
 
 // roundAt returns the round of one firing of a chain. It also reads the archive if the firing is before the horizon, as far
@@ -213,7 +218,7 @@ func (s *snapshot) roundAt(src chainSource, firing time.Time) ledger.Round {
 	c := s.recentChain(src, horizon)
 	c.Period = history.Span{First: firing, Last: firing}
 	if firing.Before(horizon) {
-		if l, err := s.storedLoader(src, c); err == nil && l.limitTo(c.Period) == nil {
+		if l, err := s.storedLoader(src); err == nil && l.limitTo(c.Period) == nil {
 			_, _ = l.load(src, c, func() time.Time { return firing })
 		}
 	}

@@ -23,7 +23,7 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 	var names []string
 	for _, c := range r.chains {
 		r.addRecent(c.chainSource, &c.Chain.Chain, r.horizonOf(c.chainSource))
-		names = append(names, r.recordNames(c.chainSource, &c.Chain.Chain)...)
+		names = append(names, r.recordNames(c.chainSource)...)
 		r.addSilentRuns(c)
 	}
 	subsets, err := r.cfg.Archive.SplitJobs(sortedSet(names), ledgerKinds...)
@@ -80,7 +80,7 @@ func (r *repairInquiry) hasRecordsOf(repeat scheduler.Repeat, c plannedChain, re
 	case repeat.LeftNoRun:
 		return true
 	}
-	source := records.sourceOf(r.recordNames(c.chainSource, &c.Chain.Chain), c.Host)
+	source := records.sourceOf(r.recordNames(c.chainSource), c.Host)
 	for record, err := range r.cfg.Archive.Read(source.archived, repeat.At.Add(-audit.LookBack), time.Time{}) {
 		if err == nil && record.Run != nil && record.Run.RepeatedAt.Equal(repeat.At) {
 			return true

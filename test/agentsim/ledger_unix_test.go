@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -225,6 +227,33 @@ func TestUndoneFiringStaysOpenWhileItsHostIsAway(t *testing.T) {
 				s.absent = nil
 				sleep(5 * time.Minute)
 				assert.Empty(s.t, s.problemCodes(), "problems after the host has returned")
+			})
+		})
+	}
+}
+
+func TestAdviceWorksWhileARenameIsRolledOut(t *testing.T) {
+	term := newTerminal(t)
+	term.pause = 100 * time.Millisecond
+	for _, where := range []string{"on the failing host", "on the other hosts"} {
+		t.Run(where, func(t *testing.T) {
+			playRepairShop(t, "voter", func(s *repairShop) {
+				s.term, s.policy = term, everyNode
+				job := scheduledJob("j", atMinute3)
+				s.define(job)
+				for _, n := range s.hosts {
+					if (n == s.victim) == (where == "on the failing host") {
+						n.write("jobs.yaml", object{"jobs": []object{edited(job, object{"name": "renamed", "renamedFrom": "j"})}})
+						require.NoError(s.t, n.reload())
+					}
+				}
+				s.broken.Store("renamed", true)
+				s.failAtMinute3("j")
+				before, problems := len(s.firingsStarted()), s.openProblems()
+
+				failure := problems[slices.IndexFunc(problems, func(p api.OpenProblem) bool { return p.Job != "" })]
+				term.expect(s.spare, strings.TrimPrefix(suggestion.FindStringSubmatch(failure.Repair)[2], "yacron2 "), 0, "Repaired 1 of 1")
+				assert.Len(s.t, s.firingsStarted()[before:], 1, "runs of the repair")
 			})
 		})
 	}
