@@ -46,13 +46,14 @@ var foreignKeys = []struct{ keys, hint string }{
 	{"backoffLimit restartPolicy Restart StartLimitBurst attempts", "to retry a failed run, set retries"},
 	{"retry", "write retries and retryDelay; the other settings of retries belong to onFailure.retry"},
 	{"RestartSec", "write retryDelay"},
-	{"SuccessExitStatus successExitCodes", "list the exit codes that count as a success in failsWhen.exceptCodes"},
+	{"SuccessExitStatus successExitCodes", "list the exit codes other than 0 that count as a success in failsWhen.exceptCodes"},
 	{"policy", "overlap says what happens if the job is still running, and clusterPolicy says where it runs"},
 	{"lock mutex pool limit maxParallel", "to keep jobs from running at the same time, define a limit in limits, and name it in uses"},
 	{"parallelism completions", "remove this key: a firing starts one run, or one on each node if clusterPolicy is EveryNode"},
 
 	{"successfulJobsHistoryLimit failedJobsHistoryLimit ttlSecondsAfterFinished", "remove this key: history.maxAge and history.maxSize at the top level apply to all jobs"},
-	{"notify", "notify at the top level reports the problems of all jobs; for this job alone, write onFailure: {notify: ...}"},
+	{"notify", "notify at the top level reports all jobs, unless onProblem.except lists them; " +
+		"for this job's own results, write onPermanentFailure: {notify: URL} or onSuccess: {notify: URL}"},
 	{"alerts notifications", onProblemHint},
 	{"severity", "give the job labels, by which onProblem.routes can choose its receivers"},
 	{"remindEvery", "write onProblem.remindAfter at the top level"},

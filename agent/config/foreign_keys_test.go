@@ -31,7 +31,7 @@ func TestHintsKeepTheMeaning(t *testing.T) {
 		"initialDelay":            "did you mean retryDelay?",
 		"maximumDelay":            "belongs to onFailure.retry.maximumDelay",
 		"before":                  "set after in the later one",
-		"notify":                  "onFailure: {notify: ...}",
+		"notify":                  "onPermanentFailure: {notify: URL}",
 		"maxParallel":             "name it in uses",
 		"runOn":                   "write nodes",
 		"minute":                  "belongs to schedule.minute",
