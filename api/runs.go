@@ -13,7 +13,7 @@ import (
 // The values of RunRecord.Status in addition to the outcomes of runs.
 const (
 	RecordMissed  = "missed"
-	RecordRunning = "running" // only from Client.RunRecord
+	RecordRunning = "running" // never in a RunPage of the agent
 )
 
 // RunRecord is a run or a missed firing of any job. One of Run, Missed and Running is set.
@@ -35,6 +35,10 @@ type RunQuery struct {
 	Status   []string  // success, failure, cancelled, lost, not-yet or missed
 	Trigger  []string  // see Run.Trigger; missed firings have none
 	From, To time.Time // From <= RunRecord.Time < To
+
+	// EndedFrom limits QueryRuns and RunPages to the runs that have started, and have ended at this time or later. Together
+	// with To, it selects the runs that overlap a period. Agents before 0.13 ignore it.
+	EndedFrom time.Time
 
 	// Selection adds further patterns to Job, and labels. A record counts by the labels that its job has now.
 	Selection Selection
@@ -100,7 +104,7 @@ func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
 }
 
 func (q RunQuery) pagePath(cursor string) string {
-	return q.path("/runs", "limit", countParam(q.Limit), "cursor", cursor, "fold_polls", flagParam(q.FoldPolls))
+	return q.path("/runs", "limit", countParam(q.Limit), "cursor", cursor, "fold_polls", flagParam(q.FoldPolls), "ended_from", timeParam(q.EndedFrom))
 }
 
 // path appends the query's filters and additional name-value pairs to a route.

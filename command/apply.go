@@ -52,7 +52,7 @@ Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 		"By default, the first key in ssh-agent that the node accepts is used.")
 	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
 	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
-	c.flags.BoolVar(&a.approved, "auto-approve", false, "Do not ask.")
+	c.flags.autoApprove(&a.approved, "Do not ask.")
 	c.flags.BoolVar(&a.dryRun, "dry-run", false, "Check that the nodes can load the jobs, without changing anything. The signature of a dry run cannot be used to apply the jobs.")
 	c.flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs even if they belong to a different project.")
 	c.flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")

@@ -33,6 +33,8 @@ type command struct {
 	nodeOnly  bool // -cluster=false
 	connection
 
+	timeOptions []*timeOption
+
 	misuseFails      bool // invalid usage gives exitFailed, because exitMisuse has another meaning
 	namesOtherAgents bool // in its result, so that checkOneAgent need not warn
 }
@@ -131,7 +133,7 @@ func (c *command) parse(args []string) error {
 		c.args = args
 		return nil
 	}
-	for len(args) > 0 {
+	for args = c.joinTimeWords(args); len(args) > 0; {
 		if err := c.flags.Parse(args); err != nil {
 			return c.flagError(err)
 		}
@@ -143,6 +145,9 @@ func (c *command) parse(args []string) error {
 		c.args, args = append(c.args, rest[:n]...), rest[n:]
 	}
 	if err := c.flags.checkRepeats(); err != nil {
+		return err
+	}
+	if err := c.resolveTimeWords(); err != nil {
 		return err
 	}
 	most := 1

@@ -30,6 +30,7 @@ func commands(env Env) (list []*command) {
 		c := &command{Env: env, name: name, uses: uses, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
 		c.flags.SetOutput(io.Discard)
 		c.run = define(c)
+		c.acceptTimeWords()
 		if uses != noAgent {
 			c.clientFlags()
 		}

@@ -40,6 +40,12 @@ func (f flagSet) toggle(name, usage string, set func(bool)) {
 	})
 }
 
+// autoApprove adds the option -auto-approve, and its short form -y.
+func (f flagSet) autoApprove(approved *bool, usage string) {
+	f.BoolVar(approved, "auto-approve", false, usage)
+	f.BoolVar(approved, "y", false, "Short for -auto-approve.")
+}
+
 // repeatable is the value of an option whose occurrences add up.
 type repeatable func(string) error
 

@@ -39,8 +39,15 @@ the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
 	lost := c.flags.Bool("lost", false, "Give up the runs on nodes that do not answer. A new run can then overlap them.")
+	run := c.flags.String("run", "", "Cancel only the run with this `ID`.")
 	return func(ctx context.Context) error {
 		switch {
+		case *run == "" && c.flags.given("run"):
+			return usagef("-run needs the ID of a run")
+		case *run != "" && (*lost || *retries || *node != ""):
+			return usagef("-run cannot be combined with -lost, -retries or -node")
+		case *run != "":
+			return c.cancelRun(ctx, *run)
 		case *lost && (*retries || *node != ""):
 			return usagef("-lost cannot be combined with -retries or -node")
 		case *lost:
@@ -200,9 +207,15 @@ func (c *command) endRunsOn(ctx context.Context, node string) error {
 	deadline := c.Now().Add(cancelWait)
 	cancelled, _ := c.runIDsOn(ctx, node) // the next request reports an error
 	done, err := c.client.CancelOn(ctx, c.job, node)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	return c.awaitCancelled(ctx, node, cancelled, done, deadline)
+}
+
+// awaitCancelled waits until some runs on a node have ended. done is the agent's response to their cancellation.
+func (c *command) awaitCancelled(ctx context.Context, node string, cancelled []string, done api.Start, deadline time.Time) error {
+	switch {
 	case done.State == api.StartFailed:
 		return failf("%s: %s", node, done.Reason)
 	case done.State != api.StartWaiting:

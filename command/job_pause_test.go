@@ -96,7 +96,7 @@ func TestJobPause(t *testing.T) {
 	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "2026-04-01"} {
 		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, exitMisuse, nil, []string{"must be within the next 30 days"})
 	}
-	run(t, env, "job", "pause", "backup", "-until=tomorrow").expect(t, exitMisuse, nil, []string{"expected a time such as 09:00, 2026"})
+	run(t, env, "job", "pause", "backup", "-until=soon").expect(t, exitMisuse, nil, []string{"expected a time such as 09:00, 2026"})
 	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, exitMisuse, nil, []string{"-for and -until are mutually exclusive"})
 }
 

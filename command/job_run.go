@@ -91,7 +91,7 @@ func (c *jobRun) action() action {
 	c.flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
 	c.flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
 	c.flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
-	c.flags.BoolVar(&c.autoApprove, "auto-approve", false, "Do not ask before starting several jobs.")
+	c.flags.autoApprove(&c.autoApprove, "Do not ask before starting several jobs.")
 	c.addSelection()
 	c.formatFlag()
 	return func(ctx context.Context) error {

@@ -104,7 +104,7 @@ func TestNextWithoutFirings(t *testing.T) {
 func TestNextMisuse(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	run(t, nil, "next", dir, "-n=0").expect(t, exitMisuse, nil, []string{"-n=0: must be 1 to 10000"})
-	run(t, nil, "next", dir, "-from=tomorrow").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
+	run(t, nil, "next", dir, "-from=soon").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
 	run(t, nil, "next", dir, "-job=hourl").expect(t, exitFailed, nil, []string{`no job "hourl", did you mean "hourly"?`})
 	run(t, nil, "next").expect(t, exitFailed, nil, []string{"no configuration found"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})

@@ -45,7 +45,7 @@ func TestMisuseOfPlannedPeriods(t *testing.T) {
 		"pause j -from 2026-03-06 -until 2026-03-05": "within the 30 days after -from",
 		"silence j -until 2027-03-05":                "within the next 90 days",
 		"silence j -until 2026-03-05 -for 1h":        "mutually exclusive",
-		"pause j -from saturday":                     "expected a time such as",
+		"pause j -from weekend":                      "expected a time such as",
 		"pause j -node=":                             "-node is empty",
 	} {
 		run(t, env, strings.Fields(line)...).expect(t, exitMisuse, nil, []string{want})

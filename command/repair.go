@@ -64,7 +64,7 @@ Exit codes:
 	c.flags.BoolVar(&r.dismiss, "dismiss", false, "Record that nobody will repair the failures, instead of running anything.")
 	c.flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss or -latest.")
 	c.flags.BoolVar(&r.dryRun, "dry-run", false, "Only show the plan.")
-	c.flags.BoolVar(&r.autoApprove, "auto-approve", false, "Do not ask for confirmation.")
+	c.flags.autoApprove(&r.autoApprove, "Do not ask for confirmation.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		switch {

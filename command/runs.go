@@ -37,9 +37,11 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.
 -label goes by the labels that the jobs have now.
 
 TIME is a duration ago (2h, 7d), a time of day (02:00), a date (2026-03-29) or
-RFC 3339. Without an offset it is in UTC. For example:
+RFC 3339. Without an offset it is in UTC. Words such as yesterday or sat 22:00
+are in the time zone of this machine. For example:
 
-  yacron2 runs -status=failure,lost -from=02:00 -to=04:00
+  yacron2 runs -failed -from=yesterday
+  yacron2 runs -at=02:15
   yacron2 runs 'backup-*' -from=30d -format=csv >backups.csv
   yacron2 runs -summary -from=22:00 -to=06:00`)
 	var q api.RunQuery
@@ -50,13 +52,22 @@ RFC 3339. Without an offset it is in UTC. For example:
 	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
 	c.flags.period(&q.From, &q.To, c.Now, "Only records from this `TIME` on.",
 		"Only records before this `TIME`.")
+	c.runningAtFlag(&q)
+	failed := c.flags.Bool("failed", false, "Only what has failed, was lost or was missed.")
 	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. 0 lists all.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
 	c.csv = true
 	return func(ctx context.Context) error {
-		if *n < 0 {
+		switch hasPeriod := c.flags.given("from") || c.flags.given("to"); {
+		case *n < 0:
 			return usagef("-n=%d: must be a number above 0", *n)
+		case c.flags.given("at") && (hasPeriod || *summary):
+			return usagef("-at cannot be combined with -from, -to or -summary")
+		case *failed && len(q.Status) > 0:
+			return usagef("-failed and -status are mutually exclusive")
+		case *failed:
+			q.Status = []string{api.OutcomeFailure, api.OutcomeLost, api.RecordMissed}
 		}
 		q.Selection = c.apiSelection()
 		if *summary {
@@ -81,7 +92,7 @@ func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (has
 	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.format}
 	polls := c.newPollNamer()
 	var page api.RunPage
-	for page, err = range c.client.RunPages(ctx, q) {
+	for page, err = range c.runPages(ctx, q) {
 		if err != nil {
 			return false, queryError(err)
 		}
@@ -101,7 +112,7 @@ func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (has
 	if out.count == 0 {
 		c.warnIfNoJobMatches(ctx)
 	}
-	noteCoverage(c.Env, page, hasMore, q.From, q.To)
+	noteCoverage(c.Env, page, hasMore, cmp.Or(q.From, q.EndedFrom), q.To)
 	return hasMore, nil
 }
 
@@ -180,7 +191,7 @@ func runCells(r api.RunRecord) []string {
 		several := textIf(m.Count > 0, fmt.Sprintf(" (%s firings since %s)", cmp.Or(textIf(m.Count > 1, fmt.Sprint(m.Count)), "all"), instantText(m.First)))
 		return []string{instantText(r.Time), r.Job, r.Status, "", "", m.Node, "", join(": ", m.Code, m.Reason) + several}
 	}
-	run := cmp.Or(r.Run, new(api.Run))
+	run := runOf(r)
 	return []string{
 		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node, run.ID,
 		explainedReasonText(run),
@@ -192,9 +203,9 @@ func (p *runPrinter) csv(records []api.RunRecord) error {
 	if p.count == 0 {
 		_ = out.Write(strings.Fields("time job status node firing finished duration exit_code trigger attempt run_id by missed_code missed_count reason"))
 	}
-	noRun, noMiss := new(api.Run), new(api.Missed)
+	noMiss := new(api.Missed)
 	for _, r := range records {
-		run, m := cmp.Or(r.Run, noRun), cmp.Or(r.Missed, noMiss)
+		run, m := runOf(r), cmp.Or(r.Missed, noMiss)
 		var exit string
 		if run.ExitCode != nil {
 			exit = strconv.Itoa(*run.ExitCode)

@@ -83,7 +83,7 @@ func TestRunsSaysWhatIsMissing(t *testing.T) {
 
 func TestRunsErrors(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, nil)}
-	run(t, env, "runs", "-from=yesterday").expect(t, exitMisuse, nil, []string{"expected a time such as 2h"})
+	run(t, env, "runs", "-from=recently").expect(t, exitMisuse, nil, []string{"expected a time such as 2h"})
 	run(t, env, "runs", "-format=xml").expect(t, exitMisuse, nil, []string{"table, csv or json"})
 	run(t, env, "runs", "-n=-1").expect(t, exitMisuse, nil, []string{"above 0"})
 	run(t, env, "job", "list", "-format=csv").expect(t, exitMisuse, nil, []string{"table or json"})

@@ -92,7 +92,7 @@ var optionGuesses = map[string][]string{
 	"until":    {"to", "for"},
 	"url":      {"address"},
 	"v":        {"verbose"},
-	"y":        {"yes", "auto-approve"},
+	"y":        {"yes"},
 	"yes":      {"auto-approve"},
 }
 

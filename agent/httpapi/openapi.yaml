@@ -701,6 +701,7 @@ paths:
         - {$ref: "#/components/parameters/RunsTo"}
         - {name: limit, in: query, description: Records in the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: cursor, in: query, description: The next_cursor of the page before., schema: {type: string}}
+        - {name: ended_from, in: query, description: "Only the runs that have started, and have ended at this time or later. It has the formats of from. Together with to, it selects the runs that overlap a period.", schema: {type: string}}
         - {name: fold_polls, in: query, description: List only the newest of the consecutive polls that a node has made for a firing., schema: {type: boolean, default: false}}
       responses:
         "200": {description: One page., content: {application/json: {schema: {$ref: "#/components/schemas/RunPage"}}}}

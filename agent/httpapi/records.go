@@ -44,6 +44,7 @@ func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	p := paramsOf(r)
 	q, limit := p.runs(tokenOf(r), h.catalog), p.count("limit", defaultPage, maxPage)
 	q.FoldPolls = p.bool("fold_polls", false)
+	q.EndedFrom = p.past("ended_from", time.Time{}, time.Now().UTC())
 	if p.err != nil {
 		return p.err
 	}

@@ -396,3 +396,12 @@ func TestEvictionRequestsWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestEndedFrom(t *testing.T) {
+	a := openOld(t)
+	long := with(ran("long", 1, history.Success), func(r *history.Run) { r.FinishedAt = minute(5) })
+	lost := with(ran("lost", 2, history.Lost), func(r *history.Run) { r.FinishedAt = minute(9) })
+	lostEarlier := with(ran("lost", 3, history.Lost), func(r *history.Run) { r.FinishedAt = minute(4) })
+	fill(t, a, append(runs("short", 0, 10, history.Success), long, lost, lostEarlier, missed("short", 5))...)
+	wantRecords(t, all(t, a, Query{EndedFrom: minute(5), To: minute(6)}), long, lost, ran("short", 5, history.Success))
+}

@@ -35,6 +35,9 @@ type Query struct {
 	From    time.Time // the earliest history.Record.Time
 	To      time.Time // exclusive
 
+	// EndedFrom limits a page to the runs that have started, and have ended at this time or later.
+	EndedFrom time.Time
+
 	// FoldPolls limits a page to the newest of the consecutive polls that a node has made for a firing.
 	FoldPolls bool
 
@@ -96,6 +99,24 @@ func (q *Query) selectsStatus(status string) bool {
 // mayHideAPoll reports whether a series with this status can contain polls as well as other runs.
 func mayHideAPoll(status string) bool { return status == string(history.Lost) }
 
+// selectsEnd checks a record against EndedFrom.
+func (q *Query) selectsEnd(r history.Record) bool {
+	if q.EndedFrom.IsZero() {
+		return true
+	}
+	return r.Run != nil && !r.Run.StartedAt.IsZero() && !r.Run.FinishedAt.Before(q.EndedFrom)
+}
+
+// hasEndedBefore reports whether the index alone shows that selectsEnd refuses a record, which then need not be loaded.
+// See amountOf.
+func (q *Query) hasEndedBefore(start time.Time, status string, amount int64) bool {
+	const rounding = time.Second
+	if q.EndedFrom.IsZero() || amount < 0 {
+		return false
+	}
+	return status == history.StatusMissed || start.Add(time.Duration(amount)*time.Microsecond+rounding).Before(q.EndedFrom)
+}
+
 // end returns the exclusive upper bound of the positions that the query selects.
 func (q *Query) end() position {
 	if q.To.IsZero() {
@@ -127,8 +148,11 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 	}
 	err = a.read(func(t *txn) error {
 		for h := range t.scan(&q, below) {
+			if q.hasEndedBefore(h.position.time(), h.status, h.amount()) {
+				continue
+			}
 			r, ok := t.load(h.number())
-			if !ok || q.selectsRecord(r.Record) && !p.add(r.Record) {
+			if !ok || q.selectsRecord(r.Record) && q.selectsEnd(r.Record) && !p.add(r.Record) {
 				break
 			}
 		}
@@ -195,7 +219,7 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 	a.prepare(q)
 	var found []placed
 	for _, r := range a.cfg.Recent.Records() {
-		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.selectsRecord(r) {
+		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.selectsRecord(r) || !q.selectsEnd(r) {
 			continue
 		}
 		if p := positionOf(r); comparePositions(p, below) < 0 && !a.isDuplicate(r) {
