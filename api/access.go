@@ -3,7 +3,7 @@ package api
 // Access is the response to GET /token: what the token of the request allows.
 type Access struct {
 	Name  string `json:"name,omitempty"` // the token's name; empty if it has none or no token is needed
-	Scope string `json:"scope"`          // read, approve, operate or admin
+	Scope string `json:"scope"`          // read, run, approve, operate or admin
 	// Limited is true if the token is limited to some jobs. Such a token cannot reload, or act on the whole
 	// agent.
 	Limited bool `json:"limited,omitempty"`

@@ -41,6 +41,6 @@ func TestTokenCreate(t *testing.T) {
 	}
 	run(t, nil, "token", "create").expect(t, exitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
 	run(t, nil, "token", "create", "-file", file).expect(t, exitFailed, nil, []string{"already exists"})
-	run(t, nil, "token", "create", "-scope=root").expect(t, exitMisuse, nil, []string{"must be one of read, approve, operate"})
+	run(t, nil, "token", "create", "-scope=root").expect(t, exitMisuse, nil, []string{"must be one of read, run, approve, operate"})
 	run(t, nil, "token", "create", "-jobs=a,").expect(t, exitMisuse, nil, []string{"expected job names"})
 }

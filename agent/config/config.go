@@ -143,8 +143,9 @@ type Scope string
 // The scopes.
 const (
 	ScopeRead    Scope = "read"    // read everything
-	ScopeApprove Scope = "approve" // also decide on approvals
-	ScopeOperate Scope = "operate" // also start, cancel, reload
+	ScopeRun     Scope = "run"     // read, and start jobs now
+	ScopeApprove Scope = "approve" // read, and decide on approvals
+	ScopeOperate Scope = "operate" // all of that, and also cancel, pause and reload
 	ScopeAdmin   Scope = "admin"   // also change the cluster
 )
 

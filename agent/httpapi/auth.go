@@ -27,10 +27,17 @@ type scope int
 
 const (
 	scopeRead    scope = iota // GET and HEAD
-	scopeApprove              // also decisions on approvals
-	scopeOperate              // also actions on jobs
+	scopeRun                  // reading, and starts of jobs that are not for a past firing
+	scopeApprove              // reading, and decisions on approvals
+	scopeOperate              // all of that, and the other actions on jobs
 	scopeAdmin                // everything
 )
+
+// includes reports whether the scope allows all that another one allows. Each scope includes the lower ones, except that
+// approve does not include run.
+func (s scope) includes(other scope) bool {
+	return s >= other && (s != scopeApprove || other != scopeRun)
+}
 
 // mayOnlyRead is the reason for which a token of scope read is refused.
 const mayOnlyRead = "this token may only read"

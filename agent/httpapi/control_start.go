@@ -16,7 +16,28 @@ import (
 // start starts a job. Clients that ask for JSON get the result, others only learn that the
 // request was valid.
 func (h *controlRoutes) start(w response, r *http.Request) error {
+	if tokenOf(r).scope == scopeRun && h.mayFollowApproval(r) {
+		return bareError(http.StatusForbidden, "this token may not start a step that could skip an approval: start its chain instead")
+	}
 	return h.startAll(w, r, peer.RunRequest{Job: jobName(r)})
+}
+
+// mayFollowApproval reports whether the job of a request depends on an approval, directly or through other steps. Only its
+// host knows the chain of a host's job, so any step of such a chain counts.
+func (h *controlRoutes) mayFollowApproval(r *http.Request) bool {
+	job, ok := h.catalog.find(r, jobName(r))
+	if !ok || len(job.Job.After) == 0 {
+		return false
+	}
+	chain, ok := h.dispatcher.Chains.Round(job.Job.Name, time.Time{})
+	if !ok || job.Host != "" {
+		return true
+	}
+	gated := map[string]bool{}
+	for _, step := range chain.Steps {
+		gated[step.Job.Name] = step.Job.Approval || slices.ContainsFunc(step.Job.After, func(name string) bool { return gated[name] })
+	}
+	return gated[job.Job.Name]
 }
 
 // startFiring runs a past firing.

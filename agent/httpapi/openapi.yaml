@@ -139,7 +139,7 @@ paths:
                 additionalProperties: false
                 properties:
                   name: {type: string}
-                  scope: {enum: [read, approve, operate, admin]}
+                  scope: {enum: [read, run, approve, operate, admin]}
                   limited: {type: boolean, description: The token is limited to some jobs.}
                   jobs: {type: array, items: {type: string}, description: The patterns of the jobs for which a limited token has its scope.}
                   proxy: {type: boolean, description: "A proxy has signed in the user with this name, and scope is the highest of the groups."}

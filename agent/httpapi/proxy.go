@@ -96,7 +96,7 @@ func (u *proxyUser) tokenFor(needed scope) *token {
 	var patterns []string
 	allJobs := false
 	for _, group := range u.groups {
-		if scopes[group.Scope] < needed {
+		if !scopes[group.Scope].includes(needed) {
 			continue
 		}
 		patterns = append(patterns, group.Jobs...)

@@ -76,13 +76,15 @@ func (rt route) serve(w response, r *http.Request) error {
 	return rt.handler(w, r)
 }
 
-// admitScope refuses a scope below that of the route.
+// admitScope refuses a scope that does not include that of the route.
 func (rt route) admitScope(has scope) error {
 	switch {
-	case has >= rt.scope:
+	case has.includes(rt.scope):
 		return nil
 	case has == scopeOperate:
 		return bareError(http.StatusForbidden, needsAdmin)
+	case has == scopeRun:
+		return bareError(http.StatusForbidden, mayOnlyRead+", and start jobs now")
 	case has == scopeApprove:
 		return bareError(http.StatusForbidden, mayOnlyRead+" and approve")
 	}

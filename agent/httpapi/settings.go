@@ -31,7 +31,9 @@ type Settings struct {
 }
 
 // scopes maps configured scopes to permission levels. The default is scopeRead.
-var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate, config.ScopeAdmin: scopeAdmin}
+var scopes = map[config.Scope]scope{
+	config.ScopeRun: scopeRun, config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate, config.ScopeAdmin: scopeAdmin,
+}
 
 // NewSettings resolves the tokens of a web section; nil has none. If a token cannot be
 // resolved, the API must stay down: without it, the API would answer requests that have no token.

@@ -1214,7 +1214,7 @@
 /**
  * @typedef {object} Access
  * @property {string} [name]
- * @property {"read"|"approve"|"operate"|"admin"} scope
+ * @property {"read"|"run"|"approve"|"operate"|"admin"} scope
  * @property {boolean} [limited]
  * @property {Array<string>} [jobs]
  * @property {boolean} [proxy]

@@ -252,6 +252,7 @@ class Store {
     const scope = this.access?.scope ?? (this.trouble.access ? 'operate' : 'read');
     return (
       scope !== 'read' &&
+      scope !== 'run' && // That scope is for applications, which do not use the dashboard.
       (scope !== 'approve' || needed === 'approve') &&
       !(needed === 'reload' && this.access?.limited)
     );
