@@ -27,11 +27,12 @@ const module = "github.com/yacron2/yacron2"
 // mayImport lists the packages of this module that each package may import. A trailing /... includes
 // subdirectories. A package without an entry fails the test.
 var mayImport = map[string][]string{
-	".":   {"command"},
-	"api": {}, // other programs import it: nothing internal
+	".":                {"command"},
+	"api":              {}, // other programs import it: nothing internal
+	"command/sshrelay": {"agent/registry"},
 	// Commands reach a running agent through api, so agent/httpapi does not belong here.
 	"command": {
-		"internal/jobset",
+		"internal/jobset", "command/sshrelay",
 		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
 		"agent/ownertoken", "agent/registry", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind", "internal/errortext",
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",

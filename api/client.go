@@ -144,6 +144,17 @@ func (c *Client) WithConnectionCheck(check func(context.Context, net.Conn) error
 	})
 }
 
+// WithDialer returns a client that gets all its connections from dial, for example through a tunnel. name replaces the
+// address in errors and in the result of Address.
+func (c *Client) WithDialer(name string, dial func(context.Context) (net.Conn, error)) *Client {
+	changed := c.withTransport(func(transport *http.Transport) {
+		transport.Proxy = nil
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
+	})
+	changed.address = name
+	return changed
+}
+
 // Address returns the address as it was configured.
 func (c *Client) Address() string { return c.address }
 

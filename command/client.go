@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/sshrelay"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/version"
 )
@@ -32,13 +34,14 @@ type connection struct {
 	token    string
 	hasToken bool // -token is set, perhaps to ""
 	caFile   string
-	client   *api.Client // nil before connect
-	local    localAgents // empty if the user has named the address
+	client   *api.Client      // nil before connect
+	relay    *sshrelay.Client // nil unless the address begins with ssh://
+	local    localAgents      // empty if the user has named the address
 }
 
 // clientFlags adds the options that say where the agent is.
 func (c *command) clientFlags() {
-	c.flags.StringVar(&c.address, "address", c.Getenv(envAddress), "`URL` of the agent: http://HOST:PORT, https://HOST:PORT or unix:///PATH. Otherwise "+
+	c.flags.StringVar(&c.address, "address", c.Getenv(envAddress), "`URL` of the agent: http://HOST:PORT, https://HOST:PORT, unix:///PATH or ssh://[USER@]HOST. Otherwise "+
 		envAddress+" is used, then this account's private socket, then "+packageSocket+", then "+api.DefaultAddress+".")
 	c.flags.Func("token", "Bearer `TOKEN` of the agent's API. Other accounts can see command lines, so prefer "+envToken+".", func(token string) error {
 		c.token, c.hasToken = token, true
@@ -48,8 +51,8 @@ func (c *command) clientFlags() {
 		envCAFile+" is used.")
 }
 
-// connect creates the client for the agent that the options name. The caller closes it.
-func (c *command) connect() (err error) {
+// connect creates the client for the agent that the options name. The caller must call disconnect.
+func (c *command) connect(ctx context.Context) (err error) {
 	if !c.hasToken {
 		c.token = c.Getenv(envToken)
 		if file := c.Getenv(envTokenFile); c.token == "" && file != "" {
@@ -60,6 +63,20 @@ func (c *command) connect() (err error) {
 			c.token = readfile.Value(text)
 		}
 	}
+	var client *api.Client
+	if strings.HasPrefix(c.address, sshrelay.Scheme) {
+		client, err = c.connectOverSSH(ctx)
+	} else {
+		client, err = c.connectDirectly()
+	}
+	if err != nil {
+		return err
+	}
+	c.client = client.WithVersionCheck(checkAgentVersion)
+	return nil
+}
+
+func (c *command) connectDirectly() (_ *api.Client, err error) {
 	if c.address == "" {
 		c.local = c.findLocalAgent()
 	}
@@ -70,21 +87,29 @@ func (c *command) connect() (err error) {
 	var caPEM []byte
 	if c.caFile != "" {
 		if caPEM, err = readPEM(c.caFile); err != nil {
-			return fmt.Errorf("CA file: %w", err)
+			return nil, fmt.Errorf("CA file: %w", err)
 		}
 	}
 	client, err := api.NewClient(api.ClientConfig{
 		Address: address, Token: token, CAFile: c.caFile, CAPEM: string(caPEM),
-		UserAgent: api.CommandLine + version.Version,
+		UserAgent: userAgent(),
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if token != "" && c.local.address == c.tcpAddress() {
 		client = client.WithConnectionCheck(checkDefaultListener)
 	}
-	c.client = client.WithVersionCheck(checkAgentVersion)
-	return nil
+	return client, nil
+}
+
+func userAgent() string { return api.CommandLine + version.Version }
+
+func (c *command) disconnect() {
+	c.client.Close()
+	if c.relay != nil {
+		c.relay.Close()
+	}
 }
 
 // checkAgentVersion refuses an agent whose answers this program may misread.
@@ -107,10 +132,10 @@ func ownerToken(address string) string {
 
 // fetchJobs lists the agent's jobs, for commands that have no client.
 func (c *command) fetchJobs(ctx context.Context, q api.JobQuery) ([]api.Job, error) {
-	if err := c.connect(); err != nil {
+	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
-	defer c.client.Close()
+	defer c.disconnect()
 	return c.client.QueryJobs(ctx, q)
 }
 

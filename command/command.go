@@ -116,10 +116,10 @@ func (c *command) Run(args []string) int {
 		return c.report(err)
 	}
 	if c.uses != noAgent {
-		if err := c.connect(); err != nil {
+		if err := c.connect(context.Background()); err != nil {
 			return c.report(err)
 		}
-		defer c.client.Close()
+		defer c.disconnect()
 		if err := c.checkOneAgent(); err != nil {
 			return c.report(err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mitchellh/cli"
 
+	"github.com/yacron2/yacron2/command/sshrelay"
 	"github.com/yacron2/yacron2/internal/version"
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
@@ -122,6 +123,9 @@ func Run(args []string, env Env) int {
 		return code
 	}
 	root, all := &command{Env: env}, commands(env)
+	if slices.Equal(args, []string{sshrelay.Command}) {
+		return root.serveRelay()
+	}
 	completes := env.Getenv("COMP_LINE") != ""
 	if !completes && len(args) == 0 {
 		_, _ = fmt.Fprintln(env.Stderr, overview(all))

@@ -46,10 +46,10 @@ func (c *command) reload(ctx context.Context) (api.ConfigStatus, error) {
 	if !refused || tokenGiven || ownerToken(c.client.Address()) == "" {
 		return status, err
 	}
-	if err := c.connect(); err != nil {
+	if err := c.connect(ctx); err != nil {
 		return status, err
 	}
-	defer c.client.Close()
+	defer c.disconnect()
 	return c.client.Reload(ctx)
 }
 

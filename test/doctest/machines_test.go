@@ -24,10 +24,8 @@ import (
 // arguments to machines.systemctl, and waits until that is done.
 const prelude = `
 exec 3>&1 1>&2
-ssh() (
-	if [ "$1" = -fNL ]; then exec ln -s "$ROOT/$3/${2#*:}" "${2%%:*}"; fi # a forwarded socket
-	cd "$ROOT/$1"; shift; eval "$*"
-)
+trap 'if [ -n "$YACRON2_HTTP_ADDR" ]; then echo "$YACRON2_HTTP_ADDR" >"$ROOT/address"; fi' EXIT # for the later blocks
+ssh() (cd "$ROOT/$1"; shift; eval "$*")
 scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
@@ -39,10 +37,17 @@ yacron2() {
 	if [ "$1 $2" = "cluster init" ] && usr/bin/yacron2 help cluster init | grep -e -force >/dev/null; then
 		set -- "$@" -force # saves the wait for an existing cluster
 	fi
-	socket=run/yacron2/api.sock
-	if [ "${PWD##*/}" = workstation ]; then socket=api.sock; fi # as apply.md sets it for the terminal
-	YACRON2_HTTP_ADDR="unix://$PWD/$socket" usr/bin/yacron2 "$@"
+	address="unix://$PWD/run/yacron2/api.sock"
+	if [ "${PWD##*/}" = workstation ]; then address=${YACRON2_HTTP_ADDR:-$(cat "$ROOT/address" 2>/dev/null || echo "$address")}; fi
+	PATH="$ROOT/bin:$PATH" YACRON2_HTTP_ADDR=$address usr/bin/yacron2 "$@"
 }
+`
+
+// sshProgram is the ssh that yacron2 starts for an ssh:// address.
+const sshProgram = `#!/bin/sh -e
+while [ "$1" != -- ]; do shift; done
+cd "$ROOT/$2"
+YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" exec "usr/bin/$3" "$4"
 `
 
 const (
@@ -76,6 +81,7 @@ func newMachines(t *testing.T, binary string, others ...string) *machines {
 	m := &machines{t: t, root: root, nodes: slices.Concat(nodes, others), addresses: map[string]string{}, agents: map[string]*testcluster.Run{}}
 	t.Cleanup(m.close)
 	testutil.Must(t, os.Symlink(binary, m.path(workstation, "/usr/bin/yacron2")))
+	testutil.Must(t, os.WriteFile(m.path("bin", "ssh"), []byte(sshProgram), 0o700))
 	for i, port := range testcluster.FreePorts(t, len(m.nodes)) {
 		m.addresses[m.nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
 		testutil.Must(t, os.Symlink(binary, m.path(m.nodes[i], "/usr/bin/yacron2")))

@@ -79,6 +79,7 @@ func TestUpgrade(t *testing.T) {
 			setUp[i].text = namedJob.ReplaceAllString(b.text, "  - name: $1")
 		}
 	}
+	replaceText(setUp, "ssh://yacron-a", "unix://$ROOT/yacron-a//run/yacron2/api.sock") // That release has no ssh:// addresses.
 	c := buildCluster(t, testcluster.PreviousBinary(t), setUp, "web1", "web2")
 	c.unpackArchive(workstation)
 	c.follow(workstation, readSection(t, "upgrade.md", "Upgrade one node at a time")...)

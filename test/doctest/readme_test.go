@@ -35,6 +35,7 @@ func TestReadme(t *testing.T) {
 		for _, end := range []string{" ", "\n", ":/"} {
 			replaceText(remote, " "+short+end, " "+node+end)
 		}
+		replaceText(remote, "ssh://"+short+" ", "ssh://"+node+" ")
 		replaceText(remote, " "+short+":9443", " "+node+".example.org:9443")
 	}
 	m.follow(workstation, remote...)

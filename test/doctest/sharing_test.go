@@ -29,7 +29,7 @@ func TestDeployScripts(t *testing.T) {
 	testutil.Program(t, "/usr/bin/python3", "python3")
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t), "production")
-	m.follow(workstation, block{text: `ssh-keygen -q -t ed25519 -N "" -f deploy-key; ssh -fNL "$PWD/api.sock:/run/yacron2/api.sock" production`})
+	m.follow(workstation, block{text: `ssh-keygen -q -t ed25519 -N "" -f deploy-key; export YACRON2_HTTP_ADDR=ssh://production`})
 	m.distribute("/etc/yacron2/signers", readFile(t, m.path(workstation, "deploy-key.pub")))
 	m.configure(block{text: "# /etc/yacron2.d/apply.yaml\napply: {signers: /etc/yacron2/signers}\n"})
 	m.agentOptions = []string{"-node-name", "production"}
