@@ -191,6 +191,7 @@ func (x *contractRun) answers() {
 		{"GET", "/schedule/next?schedule=%zz", nil, "", 400, "text/plain; charset=utf-8", "invalid query encoding"},
 		{"GET", "/output?text=nowhere", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/output?text=nowhere&coverage=true", nil, "", 200, mediaJSON, `{"found":[]`},
+		{"GET", "/output?lines=5&grep=nowhere", nil, "", 200, mediaJSON, `{"found":[]`},
 		{"GET", "/output?text=no", nil, "", 400, "text/plain; charset=utf-8", "text must have 3 to 200 characters"},
 		{"GET", "/calendar.ics", nil, "", 200, "text/calendar; charset=utf-8", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n"},
 		{"GET", "/calendar.ics?days=31&match=*", asJSON, "", 200, mediaJSON, `{"from":"`},

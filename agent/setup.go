@@ -110,7 +110,7 @@ func (a *Agent) wireCluster() {
 	})
 	local := peer.Node{
 		Name: a.node, Config: a.config.Load, Cluster: a.coordination, Replicator: a.replicator,
-		Dispatcher: a.dispatcher, History: a.history, Stored: a.stored,
+		Dispatcher: a.dispatcher, History: a.history, Stored: a.stored, Archive: a.archive, Searching: make(chan struct{}, 1),
 	}
 	a.peers = &peer.Client{Node: local}
 	a.applied = apply.New(applyAdapter{
@@ -118,7 +118,7 @@ func (a *Agent) wireCluster() {
 		view: a.coordination.View, reload: a.reloadFor, loadNext: a.loadNext, olderMembers: a.olderMembers,
 	}.dependencies())
 	a.peerServer = &peer.Server{
-		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
+		Node: local, Logger: a.logger("http"), Apply: a.applied, IsWorker: members.IsWorker,
 		Sample:       a.reports.Sample,
 		Round:        a.showRound,
 		Drained:      a.drains.Confirm,

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The events of a log stream.
@@ -190,7 +191,7 @@ func (c *Client) Output(ctx context.Context, job, run string) (RunOutput, error)
 	return get[RunOutput](ctx, c, jobPath(job, "runs/"+url.PathEscape(run)+"/output"))
 }
 
-// FoundLine is an entry of GET /output: the first line of a run that contains the search text.
+// FoundLine is an entry of GET /output: a line of a run that contains the search text.
 type FoundLine struct {
 	Job   string `json:"job"`
 	RunID string `json:"run_id"`
@@ -198,15 +199,36 @@ type FoundLine struct {
 	LogLine
 }
 
-// SearchResult is the response to GET /output with coverage=true.
+// SearchResult is the response to GET /output with coverage=true, or with the parameter lines.
 type SearchResult struct {
 	Found []FoundLine `json:"found"` // must not be nil when encoded
-	// Omissions says in sentences which output was not searched, apart from older and unfinished runs.
+	// Omissions says in sentences which output was not searched, although the request covers it.
 	Omissions []string `json:"omissions,omitempty"`
+	// More is set by SearchLines if older lines match too.
+	More bool `json:"more,omitempty"`
 }
 
 // Search returns up to 100 of the newest runs of all nodes whose output contains a text, ignoring case.
 // The text must have at least 3 characters.
 func (c *Client) Search(ctx context.Context, text string) ([]FoundLine, error) {
 	return get[[]FoundLine](ctx, c, withQuery("/output", "text", text))
+}
+
+// LineQuery selects lines of output. Fields with their zero value do not filter the result.
+type LineQuery struct {
+	Text      string // which a line must contain, ignoring case; at most 200 characters
+	Selection Selection
+	Node      string
+	Status    []string  // the outcomes of the runs
+	From, To  time.Time // From <= LogLine.At < To
+
+	Limit int // from 1 to 1,000; the default is 100
+}
+
+// SearchLines returns the newest lines that a query selects on any node, newest first. It includes runs in progress. An
+// agent before 0.13 answers with the status 400.
+func (c *Client) SearchLines(ctx context.Context, q LineQuery) (SearchResult, error) {
+	path := withQuery("/output", "lines", countParam(cmp.Or(q.Limit, 100)), "grep", q.Text, "node", q.Node,
+		"status", strings.Join(q.Status, ","), "from", timeParam(q.From), "to", timeParam(q.To))
+	return get[SearchResult](ctx, c, q.Selection.addTo(path))
 }

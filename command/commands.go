@@ -76,7 +76,7 @@ func commands(env Env) (list []*command) {
 	add("job list", readsAgent, argJobSet, jobListCommand)
 	add("job show", readsAgent, argJob, jobShowCommand)
 	add("job history", readsAgent, argJob, jobHistoryCommand)
-	add("job logs", readsAgent, argJob, jobLogsCommand)
+	add("job logs", readsAgent, argJobSet, jobLogsCommand)
 	add("job try", noAgent, argJobPaths, jobTryCommand)
 	add("chain", noAgent, argSubcommand, group("Inspect, start, retry and approve chains of jobs"))
 	add("chain list", readsAgent, argNone, chainListCommand)

@@ -16,14 +16,19 @@ type jobLogs struct {
 	*command
 	run, node           string
 	failed, follow, raw bool
+	query               api.LineQuery // of a search
 }
 
 func jobLogsCommand(base *command) action {
 	c := &jobLogs{command: base}
-	c.describe("Show or follow a job's output", "[options] JOB", `
+	c.describe("Show, follow or search the output of jobs", selectionUsage, `
 Prints the last captured lines of a job's latest run on any node, to standard
 output and standard error. With -run or -failed, prints the whole output of one
 run. A note on standard error replaces lines that are not kept.
+
+With -grep, -from, -to or -n, or with several jobs, lists the newest lines of all
+runs, each with its time, job, node and run. Without a job, it searches all jobs,
+and -failed selects all runs that failed or were lost.
 
 On a terminal, control sequences appear as text such as \x1b[1m, so that a job
 cannot control your terminal. Files and pipes get the output unchanged.
@@ -36,7 +41,15 @@ the output cannot be asked, 2 invalid usage.`)
 	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
 	c.flags.StringVar(&c.node, "node", "", "Look only at the runs on this `NODE`. Needed if several hosts have their own job of that name.")
 	c.clusterFlag()
+	c.searchFlags()
 	return func(ctx context.Context) (err error) {
+		if c.searches(ctx) {
+			return c.search(ctx)
+		}
+		if len(c.args) == 0 {
+			return usagef("a job name is required, or an option such as -grep or -from")
+		}
+		c.job = c.args[0]
 		switch hasRun := c.flags.given("run"); {
 		case hasRun && c.failed:
 			return usagef("-run and -failed are mutually exclusive")

@@ -87,6 +87,7 @@ var (
 		"jobs":     refuse,
 		"search":   refuse,
 		"among":    refuse,
+		"lines":    refuse,
 		"tail":     refuse,
 		"output":   refuse,
 		"order":    refuse,

@@ -1109,14 +1109,23 @@ paths:
       tags: [jobs]
       summary: Search the output of runs on all nodes.
       description: >
-        Case is ignored. The whole stored output of the last 10 finished runs of each job is searched on
-        each node that can be reached, for two seconds at most.
+        Case is ignored. With text, the whole stored output of the last 10 finished runs of each job is searched on
+        each node that can be reached, for two seconds at most. With lines, all runs are searched, including those in
+        progress, for eight seconds at most. One of these two parameters is required, and those after lines apply only with it.
       parameters:
-        - {name: text, in: query, required: true, schema: {type: string, minLength: 3, maxLength: 200}}
+        - {name: text, in: query, schema: {type: string, minLength: 3, maxLength: 200}}
         - {name: coverage, in: query, description: "Answer with a SearchResult, which also says what was not searched.", schema: {type: boolean}}
+        - {name: lines, in: query, description: Answer with a SearchResult that has up to this many of the newest lines., schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: grep, in: query, description: Only the lines that contain this text., schema: {type: string, maxLength: 200}}
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
+        - {name: node, in: query, description: Search only this node., schema: {type: string}}
+        - {name: status, in: query, description: Only the runs with one of these comma-separated outcomes., schema: {type: string}}
+        - {name: from, in: query, description: "Only the lines from this time on, in the formats of GET /runs.", schema: {type: string}}
+        - {name: to, in: query, description: Only the lines before this time., schema: {type: string}}
       responses:
         "200":
-          description: The first matching line of each run, newest first.
+          description: The matching lines, newest first. With text, only the first such line of each run.
           content:
             application/json:
               schema:
@@ -2709,8 +2718,9 @@ components:
       required: [found]
       additionalProperties: false
       properties:
-        found: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/FoundLine"}}
-        omissions: {type: array, description: "Sentences that say which output was not searched, apart from older and unfinished runs.", items: {type: string}}
+        found: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/FoundLine"}}
+        omissions: {type: array, description: "Sentences that say which output was not searched, although the request covers it.", items: {type: string}}
+        more: {type: boolean, description: Older lines match too. Only with the parameter lines.}
     DecisionRequest:
       type: object
       required: [decision]

@@ -30,7 +30,7 @@ func (c *Client) ask(ctx context.Context, node string, q request) (reply, error)
 	if err := c.checkConfinement(node, q); err != nil {
 		return reply{}, err
 	}
-	if carriesMuch := q.Archive != nil || q.Apply != nil || q.Output != nil || q.Tail != nil; !carriesMuch {
+	if carriesMuch := q.Archive != nil || q.Apply != nil || q.Output != nil || q.Tail != nil || q.Lines != nil; !carriesMuch {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, askTimeout)
 		defer cancel()

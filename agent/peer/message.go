@@ -15,6 +15,7 @@ type request struct {
 	Jobs     config.JobSums   `json:"jobs,omitzero"`      // in which jobs does the node differ?
 	Search   string           `json:"search,omitempty"`   // which lines of output have this text?
 	Among    JobPatterns      `json:"among,omitempty"`    // the jobs for Search
+	Lines    *LineQuery       `json:"lines,omitempty"`    // as Search, for all lines of a period
 	Tail     *Tail            `json:"tail,omitempty"`     // what has a run printed since?
 	Output   *OutputQuery     `json:"output,omitempty"`   // as Tail, for the whole output
 	Run      *RunRequest      `json:"order,omitempty"`    // start or cancel a job

@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
@@ -20,6 +21,8 @@ type Node struct {
 	Dispatcher *scheduler.Dispatcher
 	History    *history.DB
 	Stored     *output.Store // nil without a data directory
+	Archive    *archive.Archive
+	Searching  chan struct{} // a semaphore of size 1, which Client and Server share
 }
 
 // Cluster is the coordination backend. Its methods return zero values while none runs.

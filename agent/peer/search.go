@@ -3,6 +3,7 @@ package peer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +38,10 @@ type unsearched struct {
 	Late      int `json:"late,omitempty"`       // the time was up
 	Surplus   int `json:"surplus,omitempty"`    // the search had already found maxFound runs
 	NotStored int `json:"not_stored,omitempty"` // some or all of their output is not stored
+
+	// These are only for a LineQuery.
+	StoppedAt time.Time `json:"stopped_at,omitzero"` // the start of the run in which the time was up
+	Dropped   int       `json:"dropped,omitempty"`   // matching lines that did not fit into the reply
 }
 
 // sentences describes what a node has omitted.
@@ -49,26 +54,19 @@ func (u unsearched) sentences(node string) (list []string) {
 	add(u.Late, "the time was up")
 	add(u.Surplus, "there are too many matches")
 	add(u.NotStored, "not all output is stored")
+	if !u.StoppedAt.IsZero() {
+		list = append(list, fmt.Sprintf("The time was up on %s before it had searched the runs that started until %s.", node, u.StoppedAt.UTC().Format(time.RFC3339)))
+	}
+	if u.Dropped > 0 {
+		list = append(list, fmt.Sprintf("%s has left out its %d oldest lines, because the lines are too long for one reply.", node, u.Dropped))
+	}
 	return list
 }
 
 // Search returns the runs of all reachable nodes whose output has a text, with the first such line. It also says in
 // sentences what it has omitted.
 func (c *Client) Search(ctx context.Context, text string, among JobPatterns) (found []Found, omissions []string) {
-	nodes := []string{c.Name()}
-	if view := c.Cluster.View(); view != nil && (view.Lease() != nil || view.Confined()) {
-		omissions = append(omissions, "The other nodes were not searched, because this node cannot ask them.")
-	} else if view != nil {
-		for _, p := range view.Peers() {
-			switch {
-			case slices.Contains(nodes, p.NodeName):
-			case p.Status.Fresh():
-				nodes = append(nodes, p.NodeName)
-			case p.Status != election.StatusSelf:
-				omissions = append(omissions, omissionOfSilent(cmp.Or(p.NodeName, p.Host)))
-			}
-		}
-	}
+	nodes, omissions := c.searchableNodes()
 	replies, errs := make([]reply, len(nodes)), make([]error, len(nodes))
 	lists.Parallel(nodes, func(i int, node string) {
 		if i == 0 {
@@ -86,6 +84,38 @@ func (c *Client) Search(ctx context.Context, text string, among JobPatterns) (fo
 		}
 	}
 	return found, omissions
+}
+
+// searchableNodes returns this node and then the reachable ones. It also says in sentences which nodes are missing.
+func (c *Client) searchableNodes() (nodes, omissions []string) {
+	nodes = []string{c.Name()}
+	if view := c.Cluster.View(); view != nil && (view.Lease() != nil || view.Confined()) {
+		omissions = append(omissions, "The other nodes were not searched, because this node cannot ask them.")
+	} else if view != nil {
+		for _, p := range view.Peers() {
+			switch {
+			case slices.Contains(nodes, p.NodeName):
+			case p.Status.Fresh():
+				nodes = append(nodes, p.NodeName)
+			case p.Status != election.StatusSelf:
+				omissions = append(omissions, omissionOfSilent(cmp.Or(p.NodeName, p.Host)))
+			}
+		}
+	}
+	return nodes, omissions
+}
+
+var errBusySearching = errors.New("it is busy with other searches")
+
+// awaitTurnToSearch waits until no other search is running on this node, so that searches take one processor at most. It
+// returns false if ctx ends first. Otherwise the caller must call done.
+func (n Node) awaitTurnToSearch(ctx context.Context) (done func(), ok bool) {
+	select {
+	case n.Searching <- struct{}{}:
+		return func() { <-n.Searching }, true
+	case <-ctx.Done():
+		return nil, false
+	}
 }
 
 func omissionOfSilent(node string) string {
@@ -106,6 +136,14 @@ func (n Node) search(text string, among JobPatterns, deadline time.Time) reply {
 		}
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return b.run.FinishedAt.Compare(a.run.FinishedAt) })
+
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	defer cancel()
+	done, ok := n.awaitTurnToSearch(ctx)
+	if !ok {
+		return reply{Unsearched: &unsearched{Late: len(all)}}
+	}
+	defer done()
 
 	out := reply{Unsearched: new(unsearched)}
 	for i := range all {

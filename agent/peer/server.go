@@ -11,7 +11,6 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -20,7 +19,6 @@ import (
 type Server struct {
 	Node
 	Logger       hclog.Logger
-	Archive      *archive.Archive
 	Apply        *apply.Node
 	IsWorker     func(node string) bool
 	ReloadFailed func() bool                      // reports whether the last reload has failed
@@ -60,6 +58,8 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 		return reply{Differences: new(config.Differ(s.Config().Jobs, q.Jobs))}, nil
 	case q.Search != "":
 		return s.search(q.Search, q.Among, time.Now().Add(searchTime)), nil
+	case q.Lines != nil:
+		return s.searchLines(context.Background(), *q.Lines)
 	case q.Tail != nil:
 		return reply{Tail: s.tail(*q.Tail)}, nil
 	case q.Output != nil:

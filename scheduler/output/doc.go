@@ -1,5 +1,5 @@
 // Package output stores the whole captured output of runs, on the node that runs them. Start with [Store]. It
-// creates a [Writer] for each run, and returns stored output one [Page] at a time.
+// creates a [Writer] for each run, and returns stored output one [Page] at a time. A [Search] finds lines in it.
 //
 // # Files
 //

@@ -104,6 +104,11 @@ type partFile struct {
 
 // open opens part n. When a run ends, part 0 may be renamed or moved into a daily file, so open also looks there.
 func (p runPaths) open(n int) (partFile, error) {
+	return p.openWith(n, func(daily *os.File, id string) (header, bool) { return find(daily, id) })
+}
+
+// openWith is like open, with a function that replaces find.
+func (p runPaths) openWith(n int, locate func(daily *os.File, id string) (header, bool)) (partFile, error) {
 	f, err := os.Open(p.part(n))
 	if n == 0 && errors.Is(err, fs.ErrNotExist) {
 		f, err = os.Open(p.file(suffixSuccess))
@@ -118,7 +123,7 @@ func (p runPaths) open(n int) (partFile, error) {
 		} else if err != nil {
 			return partFile{}, err
 		}
-		if h, ok := find(f, p.id); ok {
+		if h, ok := locate(f, p.id); ok {
 			return partFile{io.NewSectionReader(f, h.at, h.size), f}, nil
 		}
 		f.Close()
