@@ -488,6 +488,7 @@
  * @typedef {object} SearchResult
  * @property {Array<FoundLine>} found
  * @property {Array<string>} [omissions]
+ * @property {boolean} [more]
  */
 
 /**
