@@ -74,7 +74,7 @@ jobs:
 	repaired := retry("-set", "CODE=0")
 	repaired.requireCode(t, exitOK)
 	assert.Contains(t, repaired.out, "upload succeeded")
-	retry().expect(t, exitOK, []string{"No job of the round", "Z succeeded.\n"}, []string{"dump has succeeded only in a trial"})
+	retry().expect(t, exitFailed, []string{"dump failed"}, []string{"did not succeed: dump failed"}) // That was only a trial.
 }
 
 func TestChainRetryDoesNotMistakeTheOldFailureForItsResult(t *testing.T) {

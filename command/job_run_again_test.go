@@ -24,8 +24,8 @@ func advisedCommands(r result) []string {
 
 func TestAgainAfterASuccessNeedsTheValues(t *testing.T) {
 	for firings, want := range map[string][]string{
-		"-at 2026-02-10 -wait":            {"1eu", "1eu", "0eu", "0eu"},
-		"-from 2026-02-10 -to 2026-02-11": {"1eu", "1eu", "1eu", "1eu", "0eu", "0eu", "0eu", "0eu"},
+		"-at 2026-02-10 -wait":            {"1eu", "1eu", "0eu"},
+		"-from 2026-02-10 -to 2026-02-11": {"1eu", "1eu", "1eu", "1eu", "0eu", "0eu"},
 	} {
 		t.Run(firings, func(t *testing.T) {
 			w := newWorkshop(t, invoiceJob)
@@ -39,8 +39,8 @@ func TestAgainAfterASuccessNeedsTheValues(t *testing.T) {
 			w.run(advice[0]).requireCode(t, exitOK)
 			w.run(advice[1]).requireCode(t, exitOK)
 
-			// The newest run has the default, so both meanings agree.
-			w.run(command+" -again").requireCode(t, exitOK)
+			// The newest run was a trial, so the command still does not guess.
+			w.run(command+" -again").requireCode(t, exitFailed)
 			assert.Equal(t, want, w.words("seen"), "values of the runs")
 		})
 	}
@@ -87,10 +87,10 @@ func TestAgainPrintsTheValuesOfARepair(t *testing.T) {
 func TestRepeatPrintsTheValuesOfLaterSteps(t *testing.T) {
 	w := newWorkshop(t, `
   - {name: export, schedule: "30 2 * * * 2026", command: exit 0}
-  - {name: upload, after: export, command: exit 0, parameters: [{name: DRY_RUN, default: "0"}]}
+  - {name: upload, after: export, command: exit 0, parameters: [{name: DRY_RUN, required: true}]}
 `)
 	w.run("job run export -at 2026-02-10").requireCode(t, exitOK)
-	w.await("chain show export", "State +succeeded")
+	w.await("chain show export", "State +failed")
 	w.run("job run upload -at 2026-02-10 -again -wait -set DRY_RUN=1").requireCode(t, exitOK)
 	for _, repeat := range []string{"job run export -again", "chain retry export -from export"} {
 		w.await("chain show export", "State +succeeded")

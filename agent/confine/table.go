@@ -274,6 +274,7 @@ var annotationKinds = map[string]*annotationRule{
 	history.SkipKind:          allowAnnotationIf((*sender).aboutOwnFirings),
 	history.HostDismissalKind: allowAnnotationIf((*sender).aboutOwnFailures),
 	history.DismissalKind:     nil,
+	history.AwayDismissalKind: nil,
 	history.ReleaseKind:       allowAnnotationIf((*sender).aboutOwnClaim),
 	history.TombstoneKind:     allowAnnotationIf((*sender).aboutOwnRun),
 	history.HostJobKind:       allowAnnotationIf((*sender).aboutOwnJob),

@@ -2768,6 +2768,7 @@ components:
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         values: {$ref: "#/components/schemas/Values"}
         poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the deadline of the polling."}
+        trial: {type: boolean, description: "The run had values other than those of its firing, or is a step that such a run has started. It does not count as the result of the job."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         out_of_memory: {type: boolean, description: "The run failed, and the kernel killed one of its processes for lack of memory, usually because of memoryLimit."}

@@ -38,7 +38,7 @@ type Hooks struct {
 
 // NotifiesPeople reports whether the hooks have a receiver other than a shell command, which may only clean up. h may be nil.
 func (h *Hooks) NotifiesPeople() bool {
-	return slices.ContainsFunc(h.deliveries(""), func(d delivery) bool { return d.kind != shellKind })
+	return slices.ContainsFunc(h.deliveries(""), func(d delivery) bool { return d.kind != shellName })
 }
 
 // NamesStdout reports whether a template or a command of the hooks may read standard output. Other hooks do not need

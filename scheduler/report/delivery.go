@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// shellKind is the kind of the delivery that runs a command.
-const shellKind = "shell"
+// shellName is the kind of the delivery that runs a command.
+const shellName = "shell"
 
 // delivery is one reporter of one hook.
 type delivery struct {
@@ -46,7 +46,7 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		all = append(all, delivery{kind: "sentry", queueKey: s.DSN.key(), sources: []Secret{s.DSN}, prepare: s.prepare})
 	}
 	if s := h.Shell; s != nil {
-		all = append(all, delivery{kind: shellKind, queueKey: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
+		all = append(all, delivery{kind: shellName, queueKey: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
 	}
 	if w := h.Webhook; w != nil {
 		all = append(all, delivery{kind: "webhook", queueKey: w.URL.key(), group: w.receiver(), sources: w.secrets(), prepare: w.prepare})

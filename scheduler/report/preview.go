@@ -9,7 +9,7 @@ type Preview struct {
 }
 
 // NotifiesPeople is like Hooks.NotifiesPeople.
-func (p Preview) NotifiesPeople() bool { return p.Reporter != shellKind }
+func (p Preview) NotifiesPeople() bool { return p.Reporter != shellName }
 
 // Preview renders a report for each reporter of hooks, and sends nothing. It omits the reporters that have nothing to
 // send.

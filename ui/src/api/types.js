@@ -534,6 +534,7 @@
  * @property {number} [version]
  * @property {Values} [values]
  * @property {Instant} [poll_until]
+ * @property {boolean} [trial]
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
  * @property {boolean} [out_of_memory]
