@@ -38,7 +38,7 @@ var mayImport = map[string][]string{
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
 		"internal/safefile", "internal/sensitive", "internal/shell", "internal/tcpowner", "internal/timetext", "internal/timing", "internal/version",
 		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",
-		"scheduler/valuefile", "ui",
+		"scheduler/container", "scheduler/valuefile", "ui",
 	},
 
 	// Only the agent sees its parts together.
@@ -74,7 +74,7 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
+	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/container", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -97,6 +97,7 @@ var mayImport = map[string][]string{
 
 	"scheduler/jobfiles":  {"internal/notify"},
 	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/jobfiles", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive", "internal/shelltext"},
+	"scheduler/container": {"scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run", "scheduler/run/cgroup", "scheduler/valuefile", "internal/clip", "internal/lazyregexp", "internal/timing"},
 	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/diskspace", "internal/readfile"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
@@ -163,6 +164,7 @@ var mayImport = map[string][]string{
 	"test/simulation":      {},
 	"test/releases":        {},
 	"test/smoke":           {},
+	"test/containers":      {},
 	"test/backends":        {},
 	"test/uitest":          {},
 	"test/hosttest":        {},
@@ -207,6 +209,7 @@ var testsMayImport = map[string][]string{
 	"test/uitest":          {"test/lib/testcluster", "test/lib/browser", "test/lib/realstore", "api", "scheduler/history", "scheduler/schedule"},
 	"test/releases":        {"agent", "agent/config", "api", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "scheduler/run/cgroup", "test/lib/saveddata", "test/lib/simnet", "test/lib/testcluster"},
 	"test/smoke":           {"test/lib/testcluster"},
+	"test/containers":      {"test/lib/testcluster"},
 	"test/monitoring":      {"test/lib/testcluster"},
 	"test/deploy":          {"test/lib/testcluster", "test/lib/netcluster", "test/lib/realstore", "internal/version"},
 	"test/lib/testcluster": {"election"},

@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/output"
@@ -87,6 +88,9 @@ func openHistory(b *base, previous *handover, isOutdated bool) (*history.DB, err
 	file.Now = b.clock.Now
 	file.Node = b.node()
 	file.HandedOver = previous.runIDs()
+	for _, id := range container.Unfinished(b.dataInUse) {
+		file.HandedOver[id] = true
+	}
 	file.Boot = b.opts.bootID()
 	file.Outdated = isOutdated
 	if m := b.opts.Machine; m != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/command/sshrelay"
 	"github.com/yacron2/yacron2/internal/version"
+	"github.com/yacron2/yacron2/scheduler/container"
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -120,6 +121,9 @@ func commands(env Env) (list []*command) {
 // exit code.
 func Run(args []string, env Env) int {
 	if code, isHelper := jobrun.SessionHelper(args); isHelper {
+		return code
+	}
+	if code, isHelper := container.Helper(args); isHelper {
 		return code
 	}
 	root, all := &command{Env: env}, commands(env)

@@ -38,7 +38,7 @@ Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
 the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
-	lost := c.flags.Bool("lost", false, "Give up the runs on nodes that do not answer. A new run can then overlap them.")
+	lost := c.flags.Bool("lost", false, "Give up the runs whose node or container engine does not answer. A new run can then overlap them.")
 	run := c.flags.String("run", "", "Cancel only the run with this `ID`.")
 	return func(ctx context.Context) error {
 		switch {

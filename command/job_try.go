@@ -113,7 +113,8 @@ func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 	aboutOthers := func(d config.Diagnostic) bool { return d.Job != c.job && d.More == 0 }
 	_ = slices.DeleteFunc(diags.Warnings(), aboutOthers).Render(c.Stderr)
 
-	lacksAccount := job.RunAs == nil && (job.User != nil || job.Group != nil) // enabled: false hides the DisabledReason
+	needsAccount := !job.InContainer() && (job.User != nil || job.Group != nil)
+	lacksAccount := needsAccount && job.RunAs == nil // enabled: false hides the DisabledReason
 	switch {
 	case job.Approval:
 		return nil, nil, failf("%s is an approval and has no command", c.job)

@@ -144,7 +144,7 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 		return p.Cause + ". " + p.Repair
 	case p.Code == health.CodeAlertsDiffer:
 		return join(" ", p.Cause, p.Repair)
-	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal || p.Code == health.CodeAmbiguous):
+	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal || p.Code == health.CodeUnconfirmed || p.Code == health.CodeAmbiguous):
 		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -28,6 +29,8 @@ type supervisor struct {
 	loop     *core.Loop
 	plan     *jobTable
 	outcomes *recorder
+
+	containers *container.Runs
 
 	byRun    map[core.Run]*activeRun     // byRun holds the runs in the journal.
 	asked    map[uint64]*activeRun       // These manual starts wait for their grants. The key is the request's ID.
@@ -72,6 +75,7 @@ type activeRun struct {
 	unreadFile  string           // unreadFile replaces record.OutputFile if no step reads the values.
 	files       *jobfiles.Copy   // files is nil if the job has none, and for an adopted run.
 	releaseCopy func()           // See releaseFiles.
+	container   *container.Run   // container is nil unless the run is in a container. It is set before process.
 	// startedWith is the environment of an adopted process or of a Trial. It is searched for secrets to mask.
 	startedWith []string
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -116,7 +117,7 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	if job.Files != nil { // Python would add __pycache__ to the copy, which the agent would then have to keep.
 		implied = append(implied, jobspec.EnvVar{Key: "PYTHONDONTWRITEBYTECODE", Value: "1"})
 	}
-	if job.Crontab != nil {
+	if job.Crontab != nil || job.InContainer() {
 		inherited, implied = nil, nil
 	}
 	configured := slices.Concat(implied, job.Variables(host.environ), active.received, active.parameters)
@@ -140,6 +141,9 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 	}
 	if r.Token != 0 {
 		env = append(env, "YACRON2_FENCING_TOKEN="+strconv.FormatUint(r.Token, 10))
+	}
+	if job.InContainer() {
+		return mergeVariables(append(env, container.Paths(job)...))
 	}
 	if len(configured) == 0 {
 		return env // No name can occur twice.

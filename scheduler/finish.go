@@ -67,6 +67,7 @@ func (s *supervisor) finish(active *activeRun) {
 	s.events.add(event)
 	s.mu.Unlock()
 	active.logEnd(s.log, record)
+	s.releaseContainer(active)
 }
 
 // ended tells the journal and the loop how a run has ended.
@@ -163,6 +164,8 @@ func causeOf(job *jobspec.Job, result run.Result) string {
 		return notStartedNote + result.StartError
 	case result.TimedOut:
 		return "ended by its executionTimeout of " + job.ExecutionTimeout.String()
+	case result.Cause != "":
+		return result.Cause
 	case result.BelowMemoryLimit:
 		return "out of memory: the kernel killed a process (the machine, container or service ran out of memory)"
 	case result.OutOfMemory:

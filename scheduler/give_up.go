@@ -15,11 +15,15 @@ import (
 
 var errGivenUp = cancelError{Text: "a user gave the run up while its node did not answer", Code: history.Requested}
 
-// GiveUp makes the cluster record the job's abandoned runs as lost, waits until it has, and returns their nodes.
+// GiveUp makes the cluster record the job's abandoned runs as lost, waits until it has, and returns their nodes. If this node has
+// runs of the job whose end the container engine does not confirm, GiveUp ends only those runs.
 // The error is ErrUnknownJob, ErrStopping or ErrUnconfirmed.
 func (d *Dispatcher) GiveUp(ctx context.Context, name string) (nodes []string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if unconfirmed := d.runs.unconfirmedRunsOf(name); len(unconfirmed) > 0 {
+		return []string{d.node()}, d.runs.giveUpUnconfirmed(ctx, unconfirmed)
+	}
 	e := d.plan.configured(name)
 	switch {
 	case e == nil || e.chain == nil:

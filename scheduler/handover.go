@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -95,7 +96,7 @@ func (s *supervisor) handedOver(active *activeRun) bool {
 	case <-active.process.Done():
 		return false
 	case <-s.leave:
-		return s.leaveIfService(active)
+		return s.leaveIfService(active) || s.leaveIfUnconfirmed(active)
 	case <-s.detach:
 	}
 	process, ok := active.process.(*run.Process)
@@ -129,7 +130,11 @@ func (d *Dispatcher) Resume(h *Handover) {
 		d.loop.Continue(millis(h.At))
 		runs = slices.DeleteFunc(slices.Clone(h.Runs), func(r HandedRun) bool { return r.Process == nil })
 	}
+	inContainers := container.Unfinished(d.cfg.TempDir)
 	for _, r := range d.history.Started() {
+		if r.Process == nil && slices.Contains(inContainers, r.ID) { // The earlier agent has died during the start.
+			r.Process = new(run.Identity)
+		}
 		if r.Process != nil && !slices.ContainsFunc(runs, func(handed HandedRun) bool { return handed.Record.ID == r.ID }) {
 			cancelled := d.runs.left[r.ID].Cancellation
 			runs = append(runs, HandedRun{Record: r, Cancelled: cancelled.Text, CancelCode: cancelled.Code})
@@ -144,6 +149,7 @@ func (d *Dispatcher) Resume(h *Handover) {
 		}
 	}
 	d.runs.passRunsToSuccessors()
+	d.runs.containers.ReleaseOthers(lists.Map(runs, func(r HandedRun) string { return r.Record.ID }))
 	valuefile.RemoveOthers(d.cfg.TempDir, lists.Map(runs, func(r HandedRun) string { return r.Record.OutputFile }))
 
 	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
@@ -195,6 +201,7 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	}
 	s.workers.Go(func() {
 		active.output = s.cfg.Output.Resume(name, r.Record.ID)
+		active.container = s.containers.Find(r.Record.ID, active.job)
 		if r.Process != nil {
 			active.startedWith = environOf(&r.Process.Identity, entry.Termination)
 			s.attach(active, run.Resume(s.specOf(active, s.now()), r.Process), r.Record.StartedAt)

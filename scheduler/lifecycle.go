@@ -148,6 +148,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	d.mu.Unlock()
 	d.cancel()
 	d.workers.Wait()
+	d.runs.containers.Close()
 	d.cfg.Files.Close()
 	d.events.stop()
 	return err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -28,6 +29,7 @@ type lackFinder struct {
 	obstacle func(run.Spec) string
 	files    map[neededFile]error
 	programs map[neededProgram]string
+	engine   container.Survey
 }
 
 // neededFile is a file that supplies the value of an environment variable. The account of the job decides
@@ -57,6 +59,9 @@ func (f *lackFinder) lackOf(j *jobspec.Job) string {
 		if v.Key == "PATH" {
 			searchPath = v.Value
 		}
+	}
+	if j.InContainer() {
+		return f.engine.Obstacle(j.Container)
 	}
 	dir := j.WorkingDirectory
 	if j.Crontab != nil { // A crontab job starts even if its home directory is missing.

@@ -5,6 +5,7 @@ import (
 	"runtime"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -57,7 +58,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 	}
 	d.runs = &supervisor{
 		self: d.self, tasks: d.tasks, cfg: &d.cfg, history: d.history, events: d.events, loop: d.loop,
-		plan: d.plan, outcomes: d.outcomes, logs: logs,
+		plan: d.plan, outcomes: d.outcomes, logs: logs, containers: container.NewRuns(d.cfg.TempDir),
 		byRun: make(map[core.Run]*activeRun), asked: make(map[uint64]*activeRun),
 		unwanted: make(map[core.JobID]cancellation), left: make(map[string]journaled),
 		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}), leave: make(chan struct{}),

@@ -64,6 +64,9 @@ func (s *supervisor) runHost() runHost {
 func (s *supervisor) specOf(active *activeRun, now time.Time) run.Spec {
 	spec := active.spec(s.runHost(), now)
 	spec.BeforeSignal = func(t run.Termination) { s.journalTermination(active, t) }
+	if active.container != nil { // The run is being adopted.
+		active.container.Attach(&spec)
+	}
 	return spec
 }
 
@@ -110,9 +113,11 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)
-	if active.files != nil && job.Script != nil {
+	switch {
+	case job.InContainer(): // See enterContainer.
+	case active.files != nil && job.Script != nil:
 		spec.Argv, spec.Env = job.ScriptArgv(active.files.Path(job.Script.Name), spec.Env)
-	} else {
+	default:
 		spec.Argv, spec.Env = job.Argv(spec.Env)
 	}
 	spec.Refusal = cmp.Or(active.valueError, spec.Refusal, withheldRefusal(job, host.environ, spec.Env), skippedRefusal(job, spec.Env))

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -112,5 +113,6 @@ func hooksOf(j *jobspec.Job) []*report.Hooks {
 // system does not expose it. It is needed to mask secrets, because a crash loses the run's parameters and the
 // configuration may have changed.
 func environOf(id *run.Identity, t *run.Termination) []string {
-	return withoutVariables(id.Environ(t), jobspec.AgentVariables)
+	environ := id.Environ(t)
+	return withoutVariables(append(environ, container.JobVariables(environ)...), jobspec.AgentVariables)
 }

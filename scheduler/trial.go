@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/shelltext"
+	"github.com/yacron2/yacron2/scheduler/container"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -46,7 +47,12 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 	}
 	active.record.OutputFile = active.createValueFile(t.host())
 	defer t.copyFiles(active)()
-	active.process = run.Start(t.spec(active))
+	spec, containers := t.spec(active), container.NewRuns("")
+	defer containers.Close()
+	if active.enterContainer(containers, &spec); active.container != nil {
+		defer containers.Release(active.record.ID)
+	}
+	active.process = run.Start(spec)
 	stop := context.AfterFunc(ctx, active.process.Cancel)
 	defer stop()
 	<-active.process.Done()

@@ -75,6 +75,7 @@ func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
 		if blocked {
 			spec.Refusal = startHangsText
 		}
+		active.enterContainer(s.containers, &spec)
 		process = s.cfg.Runner.Start(spec)
 		close(p.returned)
 		s.recordStart(active, process, at)

@@ -27,8 +27,8 @@ func (b *jobBuilder) account() {
 	if gn != nil {
 		b.job.Group = shared(b.decoder, gn, func() *jobspec.Identity { return identityOf(gn.text) })
 	}
-	if b.job.Excluded || b.disk.portable {
-		return // only the nodes that run the job need its account
+	if b.job.Excluded || b.disk.portable || b.job.InContainer() {
+		return // only the machine or the container that runs the job needs its account
 	}
 	if runtime.GOOS == "windows" {
 		b.fail(at.pos, key, key+" cannot be set on Windows", "")

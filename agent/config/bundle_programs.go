@@ -18,7 +18,7 @@ import (
 // for that file in the agent's working directory.
 func (b *jobBuilder) refuseUnshippedProgram() {
 	command := b.own.get("command")
-	if !b.bundled() || b.own.src.bundle.dirs == nil || command == nil || b.job.WorkingDirectory != "" {
+	if !b.bundled() || b.own.src.bundle.dirs == nil || command == nil || b.job.WorkingDirectory != "" || b.job.InContainer() {
 		return
 	}
 	for _, program := range startedPrograms(b.job.Command) {

@@ -61,6 +61,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.notePoolKeys()
 	b.excludeFromWorker()
 	b.excludeAllButOne()
+	b.container()
 	b.shippedFiles()
 	b.scriptText()
 	b.shellOptions()
@@ -137,7 +138,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		j.Labels = b.labels(n, key)
 		j.Implied.WrittenLabels = writtenLabels(n, j.Labels)
 	case "approval":
-		if j.Approval != (b.commandValue() == nil) || j.Approval && b.own.get("after") == nil {
+		if hasCommand := b.commandValue() != nil || b.own.get("image") != nil; j.Approval == hasCommand || j.Approval && b.own.get("after") == nil {
 			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
 		}
 	case "onReject":

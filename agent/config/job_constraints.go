@@ -59,6 +59,9 @@ func (b *jobBuilder) resources() {
 	if n := b.all.get("memoryLimit"); textOr(n, "") != "null" {
 		b.job.MemoryLimit = sizeOf(b.collector, n, "memoryLimit", "1M") // cgroup.MinMemory
 	}
+	if b.job.InContainer() { // The engine enforces the limits.
+		return
+	}
 	b.checkLimit("memoryLimit", cgroup.Limits{Memory: b.job.MemoryLimit})
 	b.checkLimit("cpuLimit", cgroup.Limits{CPU: b.job.CPULimit})
 }

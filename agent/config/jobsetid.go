@@ -125,6 +125,10 @@ type canonical struct {
 	Labels              map[string]string     `json:"labels,omitempty"`
 	Script              string                `json:"script,omitempty"` // the sum of its content; Argv has its path
 	Files               string                `json:"files,omitempty"`
+	Container           string                `json:"container,omitempty"`
+	Image               string                `json:"image,omitempty"`
+	Network             string                `json:"network,omitempty"`
+	Volumes             []string              `json:"volumes,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -218,6 +222,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		c.Labels = written
 	}
 	c.RenamedFrom = j.RenamedFrom
+	c.Container, c.Image, c.Network, c.Volumes = j.Container, j.Image, j.Network, j.Volumes
 	if j.Files != nil {
 		c.Files = j.Files.Sum
 	}

@@ -24,6 +24,7 @@ var keyValues = map[string][]string{
 	"env_file":             {`"A.env"`, `"B.env"`},
 	"script":               {`"A.env"`, `"B.env"`},
 	"files":                {`["A.env"]`, `["B.env"]`},
+	"volumes":              {`["/a:/a"]`, `["/b:/b"]`},
 	"workingDirectory":     {`"/srv"`, `"/tmp"`},
 	"lostAfter":            {`"1m"`, `"2m"`},
 	"memoryLimit":          {`"1G"`, `"2G"`},
@@ -41,6 +42,8 @@ var keyValues = map[string][]string{
 var keyNeighbours = map[string]string{
 	"after":                  `{"schedule": null}`,
 	"script":                 `{"command": null}`,
+	"network":                `{"image": "x"}`,
+	"volumes":                `{"image": "x"}`,
 	"triggerRule":            `{"schedule": null, "after": "first"}`,
 	"approval":               approvalStep,
 	"onReject":               approvalStep,

@@ -143,6 +143,8 @@ func (c *chains) sourceProblem(job *jobspec.Job, p *jobspec.Parameter) (message,
 		return quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
 	case source.job.Approval:
 		return quote(p.From) + " is an approval, and has no values", "name a job with a command"
+	case source.job.Container != "":
+		return quote(p.From) + " runs in a running container, and cannot pass values to later steps", "give that job an image instead, or pass the data in a volume"
 	case holdsSecret(p) || holdsSecret(source.job.Parameter(p.Name)):
 		return p.Name + " is a secret, and values from earlier jobs are stored and shown in clear text",
 			"pass the path of a file instead; if it is no secret, list the variable in environment with secret: false"

@@ -115,6 +115,9 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *node) {
 			e.value.each(c.checkReportSecret)
 		}
 	}
+	if j.InContainer() {
+		return
+	}
 	if j.Crontab == nil { // like cron, the agent starts an entry without its home directory
 		c.refused(keys.get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
 	}

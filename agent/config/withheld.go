@@ -26,7 +26,7 @@ func (b *jobBuilder) withholdSecrets() {
 
 // warnServiceVariables warns if the command of a job uses a variable that the agent has, but removes for its jobs.
 func (b *jobBuilder) warnServiceVariables() {
-	if b.inheritsNothing || b.job.Excluded {
+	if b.inheritsNothing || b.job.Excluded || b.job.InContainer() {
 		return
 	}
 	for _, name := range b.missingVariables(b.serviceEnv) {

@@ -56,6 +56,7 @@ var troubleTitles = map[string]titles{
 	CodeAlertsDiffer:      {"The voters have different settings for alerts", "The voters have the same settings for alerts again"},
 	CodeCluster:           {"Node HOST cannot work with the cluster", "Node HOST works with the cluster again"},
 	CodeSignal:            {"Node HOST cannot stop job processes", "Node HOST is able to stop job processes again"},
+	CodeUnconfirmed:       {"Node HOST cannot confirm the end of a run in a container", "Node HOST no longer waits for the end of a run in a container"},
 	CodeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},
 	codeDiskFull:          {"The disk of HOST is nearly full", "The disk of HOST has free space again"},
 	codeOutput:            {"Node HOST cannot store the output of jobs", "Node HOST stores the output of jobs again"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
@@ -27,6 +28,7 @@ const (
 	CodeClock   = "clock"   // This code is also used for a job that a wrong clock has stopped.
 	CodeSignal  = "cannot-signal"
 
+	CodeUnconfirmed  = "end-unconfirmed" // The container engine does not confirm the end of a run.
 	CodeAmbiguous    = "ambiguous-setting"
 	CodeAlertsDiffer = "alerts-differ"
 
@@ -49,6 +51,14 @@ const (
 func Trouble(code, node, cause string, subjects ...string) Problem {
 	key := Key(slices.Concat([]string{api.KindTrouble, code, node}, subjects)...)
 	return Problem{Grace: DefaultGrace, Key: key, Kind: api.KindTrouble, Code: code, Node: node, Cause: cause}
+}
+
+// UnconfirmedRun returns the trouble of a node whose container engine does not confirm the end of a job's run.
+func UnconfirmedRun(node, job, reason string) Problem {
+	p := Trouble(CodeUnconfirmed, node, "A run of "+job+" counts as running until its end is confirmed, but "+reason, job)
+	p.Jobs, p.Grace = []string{job}, time.Minute
+	p.Repair = "Check the engine. If you are sure that the run has ended, on " + node + ": " + shell.Join("yacron2", "cancel", "-lost", job)
+	return p
 }
 
 // NodeTroubles returns what is wrong with the machine of a node, and with the parts of its configuration.

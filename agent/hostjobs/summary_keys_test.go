@@ -46,6 +46,7 @@ var derivedKeys = []string{"name", "forEach", "clusterPolicy", "schedule", "dayM
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
 	"command", "script", "files", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
+	"container", "image", "network", "volumes",
 	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "distribution", "failsWhen",
 	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "onReject",
 	"startingDeadline", "onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "onlyIfLastSucceeded",

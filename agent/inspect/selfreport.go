@@ -155,6 +155,9 @@ func (in *Inspector) ownTroubles() []health.Problem {
 		p.Repair = fmt.Sprintf("Give the agent the capability CAP_KILL. To end the run, as root on %s: kill -KILL -%d", node.Name, r.PID)
 		list.Add(p)
 	}
+	for _, r := range in.cfg.Dispatcher.Unconfirmed() {
+		list.Add(health.UnconfirmedRun(node.Name, r.Job, r.Reason))
+	}
 	list.Add(ambiguousSettings(in.local.Config(), node.Name)...)
 	list.Add(in.endingDateFiles(true)...)
 	list.Add(in.emptiedFiles()...)

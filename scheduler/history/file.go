@@ -47,7 +47,7 @@ type FileConfig struct {
 	// LockWait is how long to wait for a process that has the file open.
 	LockWait time.Duration
 
-	// HandedOver has the IDs of the runs that the previous agent handed over. They are in progress, even
+	// HandedOver has the IDs of the runs that the previous agent handed over, or left in containers. They are in progress, even
 	// if their process has ended since.
 	HandedOver map[string]bool
 	// Boot identifies the current boot of the machine; see LeftRunning.

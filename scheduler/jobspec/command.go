@@ -41,7 +41,7 @@ func (j *Job) ShellText() string {
 func (j *Job) shell() run.Shell {
 	o := j.Command.Options
 	shell := run.Shell{Program: j.Shell, ErrExit: o.ErrExit, Pipefail: o.Pipefail, TellsLine: o.CanStop, ErrTrace: o.CanInheritTrap}
-	if o.NeedsPipefail {
+	if o.NeedsPipefail && !j.InContainer() {
 		return shell.SupportingPipefail()
 	}
 	return shell

@@ -19,9 +19,15 @@ type Job struct {
 	Command Command
 	Shell   string // Shell runs Command.Line. If it is "", the platform's default shell does.
 	// Script is nil unless the job has that key. Files includes the script, and is nil if the job has no files.
-	Script  *Script       `json:",omitempty"`
-	Files   *jobfiles.Set `json:",omitempty"`
-	Enabled bool
+	Script *Script       `json:",omitempty"`
+	Files  *jobfiles.Set `json:",omitempty"`
+	// Container names the running container in which the job runs. Image is instead the image of a new container for each run,
+	// which gets Network and Volumes.
+	Container string   `json:",omitempty"`
+	Image     string   `json:",omitempty"`
+	Network   string   `json:",omitempty"`
+	Volumes   []string `json:",omitempty"`
+	Enabled   bool
 	// DisabledReason says why this machine cannot run a job that is configured as enabled,
 	// such as a missing account. Enabled is then false.
 	DisabledReason string
@@ -206,6 +212,9 @@ type SLA struct {
 
 // SwitchedOff reports whether the configuration disables the job, on all nodes.
 func (j *Job) SwitchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
+
+// InContainer reports whether the job runs in a container. Its user, directory and programs are then those of the container.
+func (j *Job) InContainer() bool { return j.Container != "" || j.Image != "" }
 
 // UsesLimits reports whether a run of the job needs a slot of a limit, which is either shared or per node.
 func (j *Job) UsesLimits() bool { return len(j.Uses) > 0 }

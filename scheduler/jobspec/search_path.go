@@ -29,7 +29,7 @@ func ExpandPath(value, inherited string) string {
 // the job inherits. The caller must not change the result.
 func (j *Job) Variables(inherited []string) []EnvVar {
 	i := slices.IndexFunc(j.Environment, func(v EnvVar) bool { return v.Key == "PATH" && RefersToPath(v.Value) })
-	if i < 0 || j.LiteralPath {
+	if i < 0 || j.LiteralPath || j.InContainer() { // Only the engine knows the value that a container inherits.
 		return j.Environment
 	}
 	vars := slices.Clone(j.Environment)

@@ -48,6 +48,11 @@
 // so far and the state of a cancellation. If the successor is the same process after an exec, it inherits the pipes
 // and remains the parent, so no output or exit code is lost.
 //
+// # Remote work
+//
+// A run with a [Remote] lasts until that work is over, even if the run's process has exited or was lost in a crash. The time
+// limit and Cancel apply to the work.
+//
 // # Waiting for children
 //
 // Every run waits for its own pid and for nothing else, so it cannot take the status

@@ -53,7 +53,9 @@ func (p *Process) endAll() {
 		p.killAll()
 		return
 	}
-	p.child.terminateAll()
+	if p.signalsProcesses() {
+		p.child.terminateAll()
+	}
 	p.killAfter(p.settings.KillTimeout)
 }
 
@@ -72,7 +74,7 @@ func (p *Process) killAfter(delay time.Duration) {
 // whose processes have all been replaced by their children would look like an unrelated session with a reused ID.
 func (p *Process) track() {
 	p.mu.Lock()
-	isNeeded := !p.exited && !p.over && !isClosed(p.killed)
+	isNeeded := p.signalsProcesses() && !p.exited && !p.over && !isClosed(p.killed)
 	p.mu.Unlock()
 	if isNeeded && p.child.anyRunning() {
 		time.AfterFunc(pollMax, p.track)
@@ -84,12 +86,15 @@ func (p *Process) killAll() {
 	if p.over || isClosed(p.killed) {
 		return
 	}
+	defer close(p.killed)
+	if !p.signalsProcesses() {
+		return
+	}
 	// Some systems give the same error for a group in which only zombies are left.
 	if err := p.child.killAll(); errors.Is(err, fs.ErrPermission) && !p.exited {
 		p.unkillable.Store(true)
 		p.logger.warn("cannot end a run", "pid", p.result.PID, "reason", unkillableNote)
 	}
-	close(p.killed)
 }
 
 const unkillableNote = "it ran on, because the agent is not permitted to signal its processes: that needs the capability CAP_KILL"
@@ -108,7 +113,7 @@ func isClosed(c <-chan struct{}) bool {
 
 // awaitAll waits until the run's processes have ended, if they were signalled. Otherwise they may outlive the run.
 func (p *Process) awaitAll() {
-	if !isClosed(p.ending) || p.awaited {
+	if !isClosed(p.ending) || p.awaited || p.remote != nil {
 		return
 	}
 	p.awaited = true

@@ -40,6 +40,9 @@ func (p *Process) Detach() *Handover {
 		return nil
 	}
 	p.over, p.detached = true, true
+	if p.remote != nil {
+		p.stopFollowing()
+	}
 	h := &Handover{
 		Identity: p.Identity(), Settings: p.settings, Child: c.adopted == nil, PIDFD: duplicate(c.pidfd), Floor: c.floor,
 		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes, DetachedAt: c.members.firstLastSeen(),
@@ -201,7 +204,11 @@ func Resume(spec Spec, h *Handover) *Process {
 		c.release()
 		c.reaped = cmp.Or(c.reaped, &exit{code: ExitUnknown, at: time.Now()})
 		mustBeEnded := wasBeingEnded && id.isOfThisBoot() && len(c.members.search().all) > 0
-		gone = !mustBeEnded
+		p.onlyRemote = p.remote != nil
+		gone = !mustBeEnded && !p.onlyRemote
+	}
+	if p.onlyRemote { // The machine may have rebooted.
+		p.result.StartedAt = cmp.Or(p.remote.StartedAt(), time.Now())
 	}
 	p.child = c
 	var err error
@@ -217,7 +224,7 @@ func Resume(spec Spec, h *Handover) *Process {
 		s.inode, p.streams[tag] = id.Pipes[tag], s
 		if from.Pipe != 0 {
 			s.file = os.NewFile(uintptr(from.Pipe), "pipe")
-		} else if !gone {
+		} else if !gone && !p.onlyRemote {
 			s.file = p.reopen(id, tag)
 		}
 		if gone {
@@ -235,7 +242,7 @@ func Resume(spec Spec, h *Handover) *Process {
 		p.finish(*c.reaped, nil)
 		return p
 	}
-	p.exited = c.reaped != nil
+	p.exited = c.reaped != nil && p.remote == nil
 	if wasBeingEnded {
 		close(p.ending)
 		p.mu.Lock()

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"context"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,10 @@ type Process struct {
 	beforeSignal func(Termination) // from Spec
 	awaitsWrites bool              // see Spec.AwaitWrites
 
+	remote        Remote          // from Spec
+	following     context.Context // for remote.Await; it ends when the run is detached
+	stopFollowing context.CancelFunc
+
 	// The result of Lender.Lend; nil if the run has not borrowed a file.
 	borrowed *os.File
 	giveBack func()
@@ -50,6 +55,7 @@ type Process struct {
 	// Only the goroutine that waits for the process uses these fields.
 	awaited      bool // awaitAll has waited
 	hasSurvivors bool // see survivorNote
+	remoteEnd    RemoteEnd
 
 	ending chan struct{} // closed when the processes are signalled to end
 	killed chan struct{} // closed when the processes were sent SIGKILL
@@ -57,7 +63,8 @@ type Process struct {
 	result Result // complete when done is closed
 
 	mu         sync.Mutex // guards what follows
-	exited     bool       // the first process has ended; others may live on
+	exited     bool       // the first process and any remote work have ended; other processes may live on
+	onlyRemote bool       // the process has ended, and only the remote work may remain
 	over       bool       // the run has ended, or was detached
 	detached   bool
 	timedOut   bool
@@ -106,7 +113,7 @@ func Start(spec Spec) *Process {
 }
 
 func newProcess(spec *Spec) *Process {
-	return &Process{
+	p := &Process{
 		settings: spec.settings(),
 		logger:   logger{spec.Logger, spec.JobName},
 		log:      newLog(),
@@ -116,7 +123,12 @@ func newProcess(spec *Spec) *Process {
 
 		beforeSignal: spec.BeforeSignal,
 		awaitsWrites: spec.AwaitWrites,
+		remote:       spec.Remote,
 	}
+	if p.remote != nil {
+		p.following, p.stopFollowing = context.WithCancel(context.Background())
+	}
+	return p
 }
 
 // limit ends the run when it has taken as long as timeout; 0: no limit.
@@ -154,7 +166,7 @@ func (p *Process) fail(spec *Spec, err error) {
 func (p *Process) PID() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.exited {
+	if p.exited || p.onlyRemote {
 		return 0
 	}
 	return p.child.pid
@@ -192,11 +204,13 @@ func (p *Process) watch() {
 			go s.pump() // ends with the input
 		}
 	}
+	awaitRemote := p.followRemote()
 	go func() { // ends by closing done
 		e, ok := p.child.wait()
 		if !ok {
 			return // detached
 		}
+		e = awaitRemote(e)
 		p.mu.Lock()
 		p.exited = true
 		if p.limitTimer != nil {
@@ -232,6 +246,9 @@ func (p *Process) finish(e exit, notes []string) {
 	}
 	wasCut := len(notes) > 0 // a process that was never found may hold a stream open
 	r.AllEnded = p.awaited && !p.hasSurvivors && !wasCut && p.child.reachedAll()
+	if p.remote != nil {
+		p.applyRemoteEnd()
+	}
 	r.UserCPU, r.SystemCPU, r.MaxRSS = e.user, e.system, e.maxRSS
 	for tag, to := range [...]*Stream{&r.Stdout, &r.Stderr} {
 		if s := p.streams[tag]; s != nil {

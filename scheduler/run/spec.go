@@ -27,6 +27,9 @@ type Spec struct {
 	// context.DeadlineExceeded, the run has timed out. It may be nil.
 	Abort <-chan error
 
+	// Remote is nil unless the command only starts work elsewhere. Adopt and Resume need it too.
+	Remote Remote
+
 	Session Session
 	Refusal string // if set, nothing is started, and this is the StartError
 
@@ -155,6 +158,7 @@ type Result struct {
 	FinishedAt time.Time // when the process ended, not when its pipes were drained
 	ExitCode   int
 	StartError string // why nothing was started, without any of the environment
+	Cause      string `json:",omitempty"` // what has ended remote work from outside, or ""
 	TimedOut   bool
 	Cancelled  bool // Cancel was called before the end
 	Stdout     Stream

@@ -48,7 +48,7 @@ func (id *Identity) oldestProcess(t *Termination) (pid int, found bool) {
 func (p *Process) repeatSIGTERM() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.over && p.settings.KillTimeout > 0 {
+	if !p.over && p.signalsProcesses() && p.settings.KillTimeout > 0 {
 		p.child.terminateAll()
 	}
 }

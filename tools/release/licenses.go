@@ -60,7 +60,8 @@ func (m *module) read(dir string) error {
 		return err
 	}
 	for _, e := range entries {
-		if e.IsDir() || !licenseFile.MatchString(e.Name()) {
+		coversOnlyDocs := e.Name() == "LICENSE.docs" // No documentation is linked.
+		if e.IsDir() || !licenseFile.MatchString(e.Name()) || coversOnlyDocs {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(dir, e.Name()))

@@ -1,0 +1,136 @@
+package config
+
+import (
+	"runtime"
+	"strings"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/scheduler/container"
+)
+
+// container checks the keys container, image, network and volumes, and refuses the settings that cannot hold in a container.
+func (b *jobBuilder) container() {
+	b.choosePlace()
+	j := b.job
+	if j.Image == "" {
+		for _, key := range []string{"network", "volumes"} {
+			if n := b.own.get(key); n != nil {
+				b.fail(n.pos, key, key+" applies only to the new container of a job with image", "set image, or remove this key")
+			}
+		}
+		j.Network, j.Volumes = "", nil
+	}
+	switch {
+	case j.Container != "":
+		b.checkRunningContainer(b.all.get("container"))
+		b.checkAnyContainer("container")
+	case j.Image != "":
+		b.checkImage(b.all.get("image"))
+		b.checkAnyContainer("image")
+	default:
+		b.noteEngineCommand()
+	}
+}
+
+// choosePlace leaves at most one of container and image. The job's own key takes precedence over the other key in defaults.
+func (b *jobBuilder) choosePlace() {
+	j := b.job
+	ownsContainer, ownsImage := b.own.str("container") != "", b.own.str("image") != ""
+	switch {
+	case j.Approval && ownsContainer:
+		b.fail(b.own.get("container").pos, "container", "an approval runs no command, so it cannot have a container", "remove this key")
+		fallthrough
+	case j.Approval:
+		j.Container, j.Image = "", ""
+	case j.Container == "" || j.Image == "":
+	case ownsContainer == ownsImage:
+		b.fail(b.all.get("image").pos, "image", "a job cannot have both container and image",
+			"keep container to use a running container, or image to get a new container for each run")
+	case ownsContainer:
+		j.Image = ""
+	default:
+		j.Container = ""
+	}
+	if n := b.own.get("image"); n != nil && !n.bad && !ownsImage && !j.Approval && b.commandValue() == nil {
+		b.fail(n.pos, "image", "the job has neither an image nor a command", "name an image, or set command")
+	}
+}
+
+func (b *jobBuilder) checkRunningContainer(n *node) {
+	j := b.job
+	if !container.IsName(j.Container) {
+		b.must(n, "container", "the name of a container, a Compose service, or PROJECT/SERVICE")
+	}
+	const useImage = "use image instead of container"
+	b.refuseIn("container", "script", true, useImage+", or write a command")
+	b.refuseIn("container", "files", len(b.all.get("files").elements()) > 0, useImage)
+	b.refuseIn("container", "memoryLimit", textOr(b.all.get("memoryLimit"), "null") != "null", useImage+", or limit the container itself")
+	b.refuseIn("container", "cpuLimit", j.CPULimit != 0, useImage+", or limit the container itself")
+
+	inCluster := b.cfg.Cluster != nil && b.cfg.Cluster.ElectLeader || b.bundled()
+	if inCluster && j.ClusterPolicy != election.EveryNode && len(j.Nodes) == 0 {
+		b.warn(n.pos, "container", "the job has no nodes, so it can be given to a node that lacks the container "+j.Container,
+			"list the nodes that have the container in nodes")
+	}
+}
+
+func (b *jobBuilder) checkImage(n *node) {
+	if err := container.CheckImage(b.job.Image); err != nil {
+		b.fail(n.pos, "image", quote(n.text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
+	}
+	for _, item := range b.all.get("volumes").elements() {
+		if err := container.CheckVolume(item.text); err != nil && item.kind == scalar && !item.bad {
+			b.fail(item.pos, "volumes", "the volume "+quote(item.text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
+		}
+	}
+	if n := b.own.get("command"); n.is(scalar) && n.blank() {
+		b.fail(n.pos, "command", "the command is empty", "to run the image's own command, remove this key")
+	}
+}
+
+// checkAnyContainer checks a job that has the given key, which is container or image.
+func (b *jobBuilder) checkAnyContainer(key string) {
+	j := b.job
+	b.refuseIn(key, "lostAfter", j.LostAfter != 0, "remove lostAfter: the agent cannot stop a run in time while the container engine hangs")
+	b.refuseIn(key, "nice", j.Nice != 0, "begin the command with nice")
+	if n := b.all.get("group"); n != nil && b.all.get("user") == nil {
+		b.fail(n.pos, "group", "in a container, group needs user", "set user too")
+	}
+	if runtime.GOOS != "linux" && !b.disk.portable && !j.Excluded {
+		b.fail(b.all.get(key).pos, key, "jobs in containers need an agent on Linux", "run the agent in a container, and mount the engine's socket")
+	}
+}
+
+// refuseIn refuses a key that has an effect, because the job has the key place.
+func (b *jobBuilder) refuseIn(place, key string, hasEffect bool, hint string) {
+	n := b.all.get(key)
+	if n == nil || n.bad || !hasEffect {
+		return
+	}
+	if b.own.get(key) == nil {
+		hint = "move " + spell(n, key) + " from defaults to the jobs that need it"
+	}
+	b.fail(n.pos, key, spell(n, key)+" cannot be combined with "+place, hint)
+}
+
+// engineCommand matches the beginning of a command that runs work in a container. The group is exec or run.
+var engineCommand = lazyregexp.New(`^\s*(?:exec\s+|sudo\s+)?(?:\S*/)?(?:docker|podman)(?:[- ]compose(?:\s+-\S+(?:\s+[^-\s]\S*)?)*?|\s+container)?\s+(exec|run)\s`)
+
+// noteEngineCommand notes a command whose work would outlive its run. Crontabs cannot use the keys that prevent that.
+func (b *jobBuilder) noteEngineCommand() {
+	n := b.own.get("command")
+	if n == nil || b.own.src != nil && b.own.src.dialect == crontabDialect {
+		return
+	}
+	c := &b.job.Command
+	match := engineCommand().FindStringSubmatch(c.Line + strings.Join(c.Argv, " "))
+	if match == nil {
+		return
+	}
+	hint := "set container to the name of the container or service, and keep only the inner command"
+	if match[1] == "run" {
+		hint = "set image, and network and volumes if necessary, and keep only the inner command"
+	}
+	b.note(n.pos, "command", "the time limit and cancel end only the engine's client, and the work in the container continues", hint)
+}
