@@ -37,7 +37,7 @@ UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim ./test/releases
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
-UNRACED_PKGS += ./test/backends ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
+UNRACED_PKGS += ./test/backends ./test/chaos ./test/containers ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
 	./test/nettest ./test/smoke ./test/uitest ./test/lib/browser ./test/lib/netcluster ./test/lib/realstore ./test/lib/testcluster
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
@@ -184,6 +184,10 @@ test-stores: stores ## Test against the real etcd, Consul and Kubernetes, except
 .PHONY: test-examples
 test-examples: stores ## Install the Helm chart into a real API server, and run the recipes that need no container
 	$(GOTEST) $(RUN) '^TestHelm|^TestRecipe' ./test/deploy
+
+.PHONY: test-containers
+test-containers: build ## Test jobs in containers with a Docker of its own; needs root. make test-long also tests Podman
+	YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) $(GOTEST) $(RUN) '^TestDocker$$' ./test/containers
 
 .PHONY: test-browser
 test-browser: uitools ## Test the dashboard and the website in Chromium

@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         # The parts are defined in .ci/run. Each has its own machine here, so the parts that run only if named add no time.
-        part: [basic, costly, static, simulation, stores, chaos, browser, gossip, race, problems, systems]
+        part: [basic, costly, static, simulation, stores, containers, chaos, browser, gossip, race, problems, systems]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:

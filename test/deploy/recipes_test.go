@@ -99,15 +99,3 @@ func TestRecipeBackup(t *testing.T) {
 		t.Errorf("after a success: %q", kept)
 	}
 }
-
-// As the first process of its container, sleep ignores SIGTERM.
-func TestImageInRecipe(t *testing.T) {
-	const heading, example = "Run a container with a time limit", "registry.example.com/import:1"
-	shell := "--pull=never --network=none --entrypoint=sh " + requireImage(t) + " -c "
-	runRecipe(t, startRecipe(t, heading, example, shell+"'echo done'"), "import", true, "done")
-	runRecipe(t, startRecipe(t, heading, example, shell+"'echo broken; exit 3'"), "import", false, "broken")
-	runRecipe(t, startRecipe(t, heading, example, shell+"'echo begun; exec sleep 3600'", "1h", "15s"), "import", false, "begun")
-	if left := mustPodman(t, "ps", "--quiet", "--filter=name=import-"); left != "" {
-		t.Errorf("the container %s outlives its time limit", left)
-	}
-}
