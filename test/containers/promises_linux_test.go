@@ -29,10 +29,10 @@ func untilTold(code int) string {
       exit %d`, code)
 }
 
-// chatty is like untilTold, but keeps writing. Docker reports such a command as ended as soon as its helper has died.
+// chatty is like untilTold, but keeps writing to both streams. Docker reports such a command as ended as soon as its helper has died.
 const chatty = `|
       echo start >>/shared/$YACRON2_JOB_NAME
-      until [ -e /shared/$YACRON2_JOB_NAME-end ]; do echo working; echo line >>/shared/$YACRON2_JOB_NAME-lines; sleep 0.1; done
+      until [ -e /shared/$YACRON2_JOB_NAME-end ]; do echo working; echo warning >&2; echo line >>/shared/$YACRON2_JOB_NAME-lines; sleep 0.1; done
       echo last line; exit 40`
 
 func testTimeLimit(t *testing.T, e *engine) {
