@@ -17,7 +17,7 @@ services:
   app:
     image: python:3.14-alpine
     command: [python, -m, http.server, --directory, /srv]
-    init: true
+    stop_grace_period: 1s # This server ignores SIGTERM as the first process.
 
   db:
     image: postgres:18

@@ -17,6 +17,7 @@ import (
 
 // compose is the subset of the compose format that this project uses.
 type compose struct {
+	Name     string              `yaml:"name"`
 	Services map[string]*service `yaml:"services"`
 	Volumes  map[string]any      `yaml:"volumes"`
 
@@ -110,6 +111,9 @@ func (c *compose) volume(t *testing.T, text string) volume {
 	require.Regexp(t, `^[^:]*:[^:]*(:ro)?$`, text, "a volume should be SOURCE:TARGET or SOURCE:TARGET:ro")
 	parts := strings.Split(text, ":")
 	v := volume{to: parts[1], readOnly: len(parts) == 3}
+	if parts[0] == "/var/run/docker.sock" { // It belongs to the host.
+		return v
+	}
 	if !strings.HasPrefix(parts[0], ".") {
 		if _, known := c.Volumes[parts[0]]; !known {
 			t.Fatalf("volume %q is not declared", text)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -182,7 +183,7 @@ func TestMigration(t *testing.T) {
 
 // Every example is covered by a test.
 func TestEveryExampleIsTested(t *testing.T) {
-	tested := []string{"acme-platform", "cluster", "consul", "crontab", "docker", "etcd", "kubernetes", "migrate-from-yacron2", "systemd",
+	tested := []string{"acme-platform", "cluster", "compose", "consul", "crontab", "docker", "etcd", "kubernetes", "migrate-from-yacron2", "systemd",
 		"ansible", "ci", "monitoring", "team.d"} // the last four by other packages
 	entries, err := fs.ReadDir(os.DirFS(filepath.Join(root, "example")), ".")
 	if err != nil {
@@ -193,4 +194,26 @@ func TestEveryExampleIsTested(t *testing.T) {
 			t.Errorf("example/%s: nothing tests it", e.Name())
 		}
 	}
+}
+
+// The jobs use the full names that Compose gives to the project's services, network and volumes.
+func TestJobsInContainersMatchTheirProject(t *testing.T) {
+	t.Setenv("DB_PASSWORD", "only for validation")
+	c := readCompose(t, "example/compose/compose.yaml", nil)
+	checkService(t, c, "cron")
+
+	text, err := os.ReadFile(filepath.Join(c.dir, "jobs", "jobs.yaml"))
+	require.NoError(t, err)
+	var file struct {
+		Jobs map[string]struct {
+			Container, Network string
+			Volumes            []string
+		}
+	}
+	require.NoError(t, yaml.Unmarshal(text, &file))
+	assert.Contains(t, c.Services, file.Jobs["page"].Container, "services")
+	dump := file.Jobs["dump"]
+	assert.Equal(t, c.Name+"_default", dump.Network, "network")
+	require.Len(t, dump.Volumes, 1, "volumes")
+	assert.Contains(t, c.Services["db"].Volumes, strings.TrimPrefix(dump.Volumes[0], c.Name+"_"), "volumes that Compose creates")
 }
