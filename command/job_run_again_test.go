@@ -87,14 +87,15 @@ func TestAgainPrintsTheValuesOfARepair(t *testing.T) {
 func TestRepeatPrintsTheValuesOfLaterSteps(t *testing.T) {
 	w := newWorkshop(t, `
   - {name: export, schedule: "30 2 * * * 2026", command: exit 0}
-  - {name: upload, after: export, command: exit 0, parameters: [{name: DRY_RUN, required: true}]}
+  - {name: upload, after: export, command: exit 0, parameters: [{name: DRY_RUN, default: "0"}]}
 `)
 	w.run("job run export -at 2026-02-10").requireCode(t, exitOK)
-	w.await("chain show export", "State +failed")
+	w.await("chain show export", "State +succeeded")
+	w.run("job run upload -at 2026-02-10 -again -wait -set DRY_RUN=0").requireCode(t, exitOK)
 	w.run("job run upload -at 2026-02-10 -again -wait -set DRY_RUN=1").requireCode(t, exitOK)
 	for _, repeat := range []string{"job run export -again", "chain retry export -from export"} {
 		w.await("chain show export", "State +succeeded")
-		assert.Contains(t, w.run(repeat+" -at 2026-02-10").err, "upload keeps -set DRY_RUN=1 from", "output of %s", repeat)
+		assert.Contains(t, w.run(repeat+" -at 2026-02-10").err, "upload keeps -set DRY_RUN=0 from", "output of %s, which passes over the trial", repeat)
 	}
 }
 
