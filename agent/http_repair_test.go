@@ -99,6 +99,7 @@ jobs:
 	ask("POST", "/jobs/halted/dismiss", dismissal, 409, "onlyIfLastSucceeded")
 	ask("POST", dismiss+"?node=nowhere", dismissal, 503, "nowhere is not reachable")
 	ask("POST", dismiss, dismissal, 200, `"note":"obsolete"`)
+	ask("GET", "/jobs/fails/firings", "", 200, `"remedy":{"action":"repair"`)
 	ask("GET", "/jobs/fails/why", "", 200, `"dismissals":[{"job":"fails"`)
 }
 

@@ -75,6 +75,7 @@ func TestClientRequests(t *testing.T) {
 			return c.SchedulePreview(ctx, url.Values{"schedule": {"*/5 * * * *"}, "n": {"12"}})
 		}},
 		{"next after", "{}", request{"GET", "/jobs/a/next?from=2026-03-01T12%3A00%3A00.00025Z&n=3", asJSON, auth}, func() (any, error) { return c.Next(ctx, "a", 3, noon) }},
+		{"firings", "{}", request{"GET", "/jobs/a/firings", asJSON, auth}, func() (any, error) { return c.FiringResults(ctx, "a", time.Time{}, time.Time{}) }},
 		{"why", "{}", request{"GET", "/jobs/a/why", asJSON, auth}, func() (any, error) { return c.Why(ctx, "a", time.Time{}) }},
 		{"pause", "{}", request{"POST", "/jobs/a/pause", asJSON, auth}, func() (any, error) { return c.Pause(ctx, "a", PauseRequest{}) }},
 		{"resume", "", request{"POST", "/jobs/a/resume", "", auth}, func() (any, error) { return nil, c.Resume(ctx, "a") }},

@@ -877,6 +877,27 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /jobs/{name}/firings:
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
+    get:
+      operationId: getFiringResults
+      tags: [jobs]
+      summary: One result for each firing of a job, with its standing, its runs and its remedy.
+      description: >-
+        Without a period, the response has the recent firings. A period also covers the archive, up to its newest 1,000 runs and
+        missed firings. A repeat that began more than a day after the period counts for the standing, but is listed only while it is recent.
+      parameters:
+        - {$ref: "#/components/parameters/Scope"}
+        - {name: from, in: query, description: The first firing of the period., schema: {type: string, format: date-time}}
+        - {name: to, in: query, description: "The last firing of the period, which has no end by default. Requires from.", schema: {type: string, format: date-time}}
+      responses:
+        "200": {description: The results., content: {application/json: {schema: {$ref: "#/components/schemas/FiringResults"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /jobs/{name}/chain:
     parameters: [{$ref: "#/components/parameters/JobName"}]
     get:
@@ -2301,6 +2322,60 @@ components:
       type: string
       description: Whether the work of a firing is done. With `unknown`, it may have been done.
       enum: [pending, done, undone, unknown, not-needed]
+    Remedy:
+      type: object
+      description: The command as data. The fields are the options of that command.
+      required: [action]
+      additionalProperties: false
+      properties:
+        action:
+          type: string
+          description: A command of yacron2. `dismiss` stands for `repair -dismiss`. Later versions may add actions.
+          enum: [repair, dismiss, run, chain run, chain retry, chain approve, cancel, resume, reload, why, chain show, job history, job logs]
+        job: {type: string}
+        node: {type: string}
+        at: {$ref: "#/components/schemas/Instant", description: One firing or round.}
+        from: {$ref: "#/components/schemas/Instant", description: The first firing of a period.}
+        to: {$ref: "#/components/schemas/Instant", description: Absent if the period has no end.}
+        again: {type: boolean}
+        lost: {type: boolean, description: "Include work that may have been done. With `cancel`, give up a run whose node does not answer."}
+        steps: {type: array, items: {type: string}, description: The jobs at which a round continues.}
+        set: {type: array, items: {type: string}, description: "Parameters as NAME=VALUE, or as NAME if the user must supply the value."}
+        run_id: {type: string}
+    FiringResults:
+      type: object
+      required: [name, results]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        results: {type: array, description: "By firing or start, oldest first. Results that are dated in the future come first.", items: {$ref: "#/components/schemas/FiringResult"}}
+        truncated: {type: boolean, description: "The period has too many records, so the oldest were omitted."}
+    FiringResult:
+      type: object
+      description: >-
+        One firing, consecutive firings that did not run for the same reason, or a start without a firing. If each host has its own
+        firings, each host has its own results.
+      required: [at, count, result]
+      additionalProperties: false
+      properties:
+        first: {$ref: "#/components/schemas/Instant", description: The oldest firing. Absent for a start without a firing.}
+        last: {$ref: "#/components/schemas/Instant", description: The newest firing.}
+        at: {$ref: "#/components/schemas/Instant", description: "The newest firing, or the time of a start without a firing."}
+        count: {type: integer, minimum: 1}
+        result:
+          type: string
+          description: With `no-record`, the firing was left to a node whose record has not arrived.
+          enum: [success, failure, cancelled, lost, not-yet, running, missed, skipped, pending, denied, abandoned, retired, no-record]
+        node: {type: string}
+        code: {type: string, description: Why the firing was missed or skipped.}
+        reason: {type: string, description: The same in words.}
+        runs: {type: array, description: "The finished attempts and repeats, oldest first.", items: {$ref: "#/components/schemas/Run"}}
+        running: {type: array, description: With scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
+        standing: {$ref: "#/components/schemas/StandingName", description: "Absent without a firing, and if the node lacks the records to decide it."}
+        problem: {type: boolean, description: The firings are an open problem.}
+        advice: {type: string, description: The text to show before the command.}
+        command: {type: string, description: The command line that settles only these firings. Absent if nothing is left to do for this job.}
+        remedy: {$ref: "#/components/schemas/Remedy"}
     Standing:
       type: object
       description: One firing of a job, or consecutive firings with the same fate.
@@ -2476,27 +2551,7 @@ components:
                   last: {$ref: "#/components/schemas/Instant"}
                   count: {type: integer}
                   in_doubt: {type: boolean, description: Some of the work may have been done.}
-              remedy:
-                title: Remedy
-                type: object
-                description: The command as data. The fields are the options of that command.
-                required: [action]
-                additionalProperties: false
-                properties:
-                  action:
-                    type: string
-                    description: A command of yacron2. `dismiss` stands for `repair -dismiss`. Later versions may add actions.
-                    enum: [repair, dismiss, run, chain run, chain retry, chain approve, cancel, resume, reload, why, chain show, job history, job logs]
-                  job: {type: string}
-                  node: {type: string}
-                  at: {$ref: "#/components/schemas/Instant", description: One firing or round.}
-                  from: {$ref: "#/components/schemas/Instant", description: The first firing of a period.}
-                  to: {$ref: "#/components/schemas/Instant", description: Absent if the period has no end.}
-                  again: {type: boolean}
-                  lost: {type: boolean, description: "Include work that may have been done. With `cancel`, give up a run whose node does not answer."}
-                  steps: {type: array, items: {type: string}, description: The jobs at which a round continues.}
-                  set: {type: array, items: {type: string}, description: "Parameters as NAME=VALUE, or as NAME if the user must supply the value."}
-                  run_id: {type: string}
+              remedy: {$ref: "#/components/schemas/Remedy"}
               rerun:
                 title: Rerun
                 type: object

@@ -59,6 +59,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output.txt", handler: runs.download},
 		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: withScopedJob(known, runs.logs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: withScopedJob(known, jobs.why)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/firings", handler: withScopedJob(known, jobs.firings)},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: jobs.preview, limited: filters},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: jobs.calendar, limited: filters},
 		{method: http.MethodGet, pattern: "/output", handler: runs.search, limited: filters},

@@ -26,19 +26,39 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	if p.err != nil {
 		return p.err
 	}
+	why, err := h.firingRecords(r, job, at)
+	if err != nil {
+		return err
+	}
+	delayed, delayNode := h.withSplayOfNode(r, job, time.Now())
+	why.Delay, why.DelayNode = delayed.Delay.Seconds(), delayNode
+	why.Dismissals, why.Standings = h.dismissalsOf(&why, &job, at), h.catalog.Standings(&job, why.OnNode, at)
+	why.Placements = placements(&why, job.Job)
+	if !at.IsZero() {
+		return w.json(why)
+	}
+
+	why.Now = h.whyNow(job, h.catalog.Runs(h.aboutCluster(r)).Shown(job))
+	described := h.describer(r, false)(job)
+	why.Health, why.Waiting = described.Health, described.Waiting
+	if len(why.Runs) == 0 {
+		why.RecordsFrom = h.catalog.RecordsFrom(why.Name)
+	}
+	why.FailsSince = h.failsSince(r, job.Job, why.Runs)
+	return w.json(why)
+}
+
+// firingRecords returns the runs, misses and decisions of the firing at a time, or of the recent firings if the time is zero.
+func (h *jobRoutes) firingRecords(r *http.Request, job scheduler.JobStatus, at time.Time) (api.Why, error) {
 	j := job.Job
 	runs := h.catalog.Runs(h.aboutCluster(r)).Shown(job)
 	why := api.Why{Name: j.Name, Labels: j.Labels, Node: h.local.Name(), Owed: inspect.APIOwed(job.Owed), Retry: inspect.APIRetry(job.Retry), Running: runs.RunningOn(j.Name)}
-	delayed, delayNode := h.withSplayOfNode(r, job, time.Now())
-	why.Host, why.Delay, why.DelayNode = runs.HostOf(job), delayed.Delay.Seconds(), delayNode
+	why.Host = runs.HostOf(job)
 	why.Runs, why.Missed = runs.Recorded(j.Name)
-	decider := job
 	if node := h.selectedNode(r, job); node != "" {
 		h.narrowWhy(&why, job, node)
-		decider.Host = h.local.otherNode(r)
 	}
-	why.Dismissals, why.Standings = h.dismissalsOf(&why, &job, at), h.catalog.Standings(&job, why.OnNode, at)
-	for _, v := range h.decisions(decider, at) {
+	for _, v := range h.decisions(deciderOf(&why, job), at) {
 		d := apiDecision(v)
 		if runs.Cluster {
 			d.Node = cmp.Or(v.Node, why.Node)
@@ -46,18 +66,10 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		why.Decisions = append(why.Decisions, d)
 	}
 	if at.IsZero() {
-		why.Now = h.whyNow(job, runs)
-		described := h.describer(r, false)(job)
-		why.Health, why.Waiting = described.Health, described.Waiting
 		if len(why.Runs) == 0 && why.OnNode == "" {
 			why.Runs = h.archivedRuns(job, runs)
 		}
-		if len(why.Runs) == 0 {
-			why.RecordsFrom = h.catalog.RecordsFrom(j.Name)
-		}
-		why.FailsSince = h.failsSince(r, j, why.Runs)
-		why.Placements = placements(&why, j)
-		return w.json(why)
+		return why, nil
 	}
 
 	outside := func(first, last api.Instant) bool { return at.Before(first.Time) || at.After(last.Time) }
@@ -75,7 +87,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	})
 	if len(why.Running)+len(why.Runs)+len(why.Missed) == 0 {
 		if err := h.addArchived(&why, job, at, runs.Cluster); err != nil {
-			return err
+			return why, err
 		}
 	}
 	// An instant on an excepted date is not a firing, so nothing is recorded for it.
@@ -83,17 +95,32 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		why.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
 			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
-	why.Placements = placements(&why, j)
-	return w.json(why)
+	return why, nil
+}
+
+// deciderOf returns the job with the host whose decisions an answer shows.
+func deciderOf(why *api.Why, job scheduler.JobStatus) scheduler.JobStatus {
+	if why.OnNode != "" && why.OnNode != why.Node {
+		job.Host = why.OnNode
+	}
+	return job
 }
 
 // decisions returns this node's decisions on a job, with the stored skips. Of another host's job, only those are known.
 func (h *jobRoutes) decisions(job scheduler.JobStatus, at time.Time) []scheduler.Decided {
-	name, annotations := job.Job.Name, h.skipAnnotations(job, at)
-	if job.Host != "" {
-		return withSkips(nil, scheduler.SkipsOn(job.Host, annotations), at)
+	var own []scheduler.Decided
+	if job.Host == "" {
+		own = h.dispatcher.Decisions(job.Job.Name)
 	}
-	return withSkips(h.dispatcher.Decisions(name), h.dispatcher.Skips(name, annotations), at)
+	return withSkips(own, h.skipsOf(job, h.skipAnnotations(job, at)), at)
+}
+
+// skipsOf decodes the stored skips of a job.
+func (h *jobRoutes) skipsOf(job scheduler.JobStatus, annotations []history.Annotation) []scheduler.Decided {
+	if job.Host != "" {
+		return scheduler.SkipsOn(job.Host, annotations)
+	}
+	return h.dispatcher.Skips(job.Job.Name, annotations)
 }
 
 // searchLimit is after how many records of other firings a search ends. It is well above how many firings can wait.
@@ -161,16 +188,25 @@ func (h *jobRoutes) skipAnnotations(status scheduler.JobStatus, at time.Time) []
 	return annotations
 }
 
+// archiveQuery selects the archived records of the nodes that an answer covers.
+func (h *jobRoutes) archiveQuery(why *api.Why, job scheduler.JobStatus, cluster bool) archive.Query {
+	q := recordsOf(job)
+	switch {
+	case h.isSingleAgent():
+	case cluster:
+		q.Node = cmp.Or(why.OnNode, why.Host)
+	default:
+		q.Node = cmp.Or(why.OnNode, why.Node)
+	}
+	return q
+}
+
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, job scheduler.JobStatus, at time.Time, cluster bool) error {
-	q, missed := recordsOf(job), apirecord.ClusterMissed
-	q.Node, q.From = why.Host, at
+	q, missed := h.archiveQuery(why, job, cluster), apirecord.ClusterMissed
+	q.From = at
 	if !cluster {
-		q.Node, missed = why.Node, apirecord.Missed
-	}
-	q.Node = cmp.Or(why.OnNode, q.Node)
-	if h.isSingleAgent() {
-		q.Node = ""
+		missed = apirecord.Missed
 	}
 	records, err := h.archived(q, func(r history.Record) bool {
 		return r.IsOfFiring(at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RepairWork, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, FiringResults, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RepairWork, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { dashboardSecret } from './dashboard-secret.js';
 import { allQualified, nameOn, presentName, qualified, split } from './qualified-names.js';
 import { labelPairs } from '../lib/name-patterns.js';
@@ -292,6 +292,8 @@ export const calendarFile = async () =>
 export const preview = (query) => get(`schedule/next?${query}`);
 /** @param {string} name @returns {Promise<Why>} */
 export const why = (name) => get(jobPath(name, 'why', everywhere));
+/** @param {string} name @returns {Promise<FiringResults>} */
+export const firingResults = (name) => get(jobPath(name, 'firings', everywhere));
 /** The standing of one firing. @param {string} name @param {string} firing @param {string} node '' unless each node has its own firings @returns {Promise<Why>} */
 export const whyAt = (name, firing, node) =>
   get(jobPath(name, 'why', [onNode(node), everywhere, `at=${encodeURIComponent(firing)}`].filter(Boolean).join('&')));

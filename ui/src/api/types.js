@@ -208,6 +208,47 @@
 /** @typedef {"pending"|"done"|"undone"|"unknown"|"not-needed"} StandingName */
 
 /**
+ * @typedef {object} Remedy
+ * @property {"repair"|"dismiss"|"run"|"chain run"|"chain retry"|"chain approve"|"cancel"|"resume"|"reload"|"why"|"chain show"|"job history"|"job logs"} action
+ * @property {string} [job]
+ * @property {string} [node]
+ * @property {Instant} [at]
+ * @property {Instant} [from]
+ * @property {Instant} [to]
+ * @property {boolean} [again]
+ * @property {boolean} [lost]
+ * @property {Array<string>} [steps]
+ * @property {Array<string>} [set]
+ * @property {string} [run_id]
+ */
+
+/**
+ * @typedef {object} FiringResults
+ * @property {string} name
+ * @property {Array<FiringResult>} results
+ * @property {boolean} [truncated]
+ */
+
+/**
+ * @typedef {object} FiringResult
+ * @property {Instant} [first]
+ * @property {Instant} [last]
+ * @property {Instant} at
+ * @property {number} count
+ * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"running"|"missed"|"skipped"|"pending"|"denied"|"abandoned"|"retired"|"no-record"} result
+ * @property {string} [node]
+ * @property {string} [code]
+ * @property {string} [reason]
+ * @property {Array<Run>} [runs]
+ * @property {Array<RunningRun>} [running]
+ * @property {StandingName} [standing]
+ * @property {boolean} [problem]
+ * @property {string} [advice]
+ * @property {string} [command]
+ * @property {Remedy} [remedy]
+ */
+
+/**
  * @typedef {object} Standing
  * @property {Instant} first
  * @property {Instant} last
@@ -1085,21 +1126,6 @@
  * @property {Instant} last
  * @property {number} count
  * @property {boolean} [in_doubt]
- */
-
-/**
- * @typedef {object} Remedy
- * @property {"repair"|"dismiss"|"run"|"chain run"|"chain retry"|"chain approve"|"cancel"|"resume"|"reload"|"why"|"chain show"|"job history"|"job logs"} action
- * @property {string} [job]
- * @property {string} [node]
- * @property {Instant} [at]
- * @property {Instant} [from]
- * @property {Instant} [to]
- * @property {boolean} [again]
- * @property {boolean} [lost]
- * @property {Array<string>} [steps]
- * @property {Array<string>} [set]
- * @property {string} [run_id]
  */
 
 /**

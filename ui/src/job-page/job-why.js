@@ -1,12 +1,11 @@
 // The Why tab: what the cluster would do if the job were due now, and what happened to its recent firings.
 
-/** @import {FiringResult} from './firing-results.js' */
-/** @import {Why} from '../api/types.js' */
+/** @import {FiringResult, FiringResults, Why} from '../api/types.js' */
 import { runAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated, labelledTable } from '../lib/dom.js';
 import { dismissalItem } from './dismissals.js';
-import { firingResults, leftToOthers } from './firing-results.js';
+import { resultText } from './firing-results.js';
 import * as format from '../lib/format.js';
 import { condition, runsNowhere } from '../health/job-health.js';
 import { JobTab } from './job-tab.js';
@@ -17,7 +16,7 @@ import { store } from '../state/store.js';
 const when = (at) => (at ? format.when(at, store.now(), true) : '–');
 
 /** The verdicts of this node that say nothing about the others. */
-const onlyHere = [...leftToOthers, 'paused', 'disabled'];
+const onlyHere = ['not-leader', 'not-owner', 'excluded', 'paused', 'disabled'];
 
 /** What the cluster would do with a firing that was due now. @param {Why} why */
 function verdict(why) {
@@ -52,11 +51,9 @@ function verdict(why) {
   );
 }
 
-/** @param {Why} why @param {string} name of the job */
-function draw(why, name) {
+/** @param {[Why, FiringResults]} answers @param {string} name of the job */
+function draw([why, { results }], name) {
   const { owed, dismissals } = why;
-  const job = store.entries.get(name)?.job;
-  const results = firingResults(why, job !== undefined && store.everywhere(job), job);
   const waiting = condition(why, 'approval') ? 'Waiting for approval' : 'Waiting to run';
   return [
     verdict(why),
@@ -83,14 +80,17 @@ function draw(why, name) {
       ? h('p', { class: 'dim' }, 'There is no record of a recent firing.')
       : labelledTable(
           ['Firing', 'Result', 'Node', 'Reason'],
-          results.map((result) => row(name, result)),
+          results.toReversed().map((result) => row(name, result, why.placements)),
           { 'data-testid': 'why-table' },
         ),
   ];
 }
 
-/** @param {string} job @param {FiringResult} firing */
-function row(job, { at, first, count = 1, look, result, node = '', reason, code, run }) {
+/** @param {string} job @param {FiringResult} firing @param {Record<string, string>} placements */
+function row(job, firing, placements = {}) {
+  const { at, first, count, node = '', code } = firing;
+  const { look, name, reason, run } = resultText(firing, store.entries.get(job)?.job);
+  const reasons = [reason, placements[run ?? '']].filter(Boolean).join('; ');
   return h(
     'tr',
     {},
@@ -101,16 +101,16 @@ function row(job, { at, first, count = 1, look, result, node = '', reason, code,
       count > 1 &&
         h('div', { class: 'faint loose' }, `and ${format.count(count - 1, 'earlier firing')} since ${when(first)}`),
     ),
-    h('td', {}, labelled(look, result)),
+    h('td', {}, labelled(look, name)),
     h('td', { class: 'tight' }, isolated(node)),
-    h('td', {}, isolated(reason), code && h('span', { class: 'faint' }, ` (${code})`)),
+    h('td', {}, isolated(reasons), code && h('span', { class: 'faint' }, ` (${code})`)),
   );
 }
 
-/** @extends {JobTab<Why>} */
+/** @extends {JobTab<[Why, FiringResults]>} */
 class JobWhy extends JobTab {
   constructor() {
-    super(api.why, draw);
+    super((job) => Promise.all([api.why(job), api.firingResults(job)]), draw);
   }
 }
 

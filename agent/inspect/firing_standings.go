@@ -1,0 +1,90 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/ledger"
+)
+
+// FiringResults merges the records in why, and adds the standing and the remedy of each firing. It reads the archive back to
+// the time from, unless that time is zero.
+func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus, why *api.Why, from time.Time) []api.FiringResult {
+	s := in.clusterSnapshot(ctx)
+	results := mergeRecords(why, s.perHost(job.Job) && !s.runs.alone, s.now)
+	verdict := sync.OnceValue(func() health.Verdict { return s.evaluateJob(new(s.briefJob(*job)), job) })
+	ledgers := make(map[string]*jobLedger) // by host
+	for i := range results {
+		r := &results[i]
+		if r.Last.IsZero() {
+			continue
+		}
+		src := s.sourceOn(job, r.Node)
+		if ledgers[src.host] == nil {
+			ledgers[src.host] = s.jobLedgerOf(src, job.Job.Name, from)
+		}
+		span := history.Span{First: r.First.Time, Last: r.Last.Time}
+		e := ledgers[src.host].entryFor(span)
+		if e == nil {
+			continue
+		}
+		r.Standing, r.Problem = string(e.Standing), e.IsProblem
+		if e.IsLeft() && e.Remedy.Action != 0 {
+			advice := verdict().AdviceFor(e, span, r.Node)
+			r.Advice, r.Command, r.Remedy = advice.Advice, advice.Command, advice.Remedy
+		}
+	}
+	return results
+}
+
+// jobLedger finds the ledger's entries for the firings of one job.
+type jobLedger struct {
+	job string
+	// current has the entries on which the job's health is based. They can reach back further than all.
+	current []*ledger.Entry
+	// all can be trusted for the firings from completeFrom on.
+	all          *ledger.Ledger
+	completeFrom time.Time
+}
+
+// jobLedgerOf is like roundAt, for all firings since a time. If that time is zero, it reads only the recent records.
+func (s *snapshot) jobLedgerOf(src chainSource, job string, from time.Time) *jobLedger {
+	l := &jobLedger{job: job, current: s.ledgerOf(src).entriesOf(job), completeFrom: s.horizonOf(src)}
+	c := s.recentChain(src, l.completeFrom)
+	if !from.IsZero() && from.Before(l.completeFrom) {
+		if readFrom, ok := s.addArchived(src, c, func() time.Time { return from }); ok {
+			l.completeFrom = readFrom
+		}
+	}
+	l.all = ledger.Read(c)
+	return l
+}
+
+// entryFor returns the entry of some firings, or nil if it is not known. Of several entries, it prefers one that is not done.
+func (l *jobLedger) entryFor(firings history.Span) *ledger.Entry {
+	isLeftInPeriod := func(e *ledger.Entry) bool {
+		return e.HasFiring && e.IsLeft() && !e.Last.Before(firings.First) && !e.First.After(firings.Last)
+	}
+	if firings.Last.Before(l.completeFrom) {
+		return findEntry(l.current, isLeftInPeriod)
+	}
+	if e := findEntry(slices.Concat(l.current, l.all.Of(l.job)), isLeftInPeriod); e != nil {
+		return e
+	}
+	round := l.all.At(firings.Last)
+	isOfJob := func(e *ledger.Entry) bool { return e.Job.Name == l.job && e.Cause != ledger.Absent }
+	return findEntry(round.Select(isOfJob), isOfJob)
+}
+
+func findEntry(entries []*ledger.Entry, matches func(*ledger.Entry) bool) *ledger.Entry {
+	if i := slices.IndexFunc(entries, matches); i >= 0 {
+		return entries[i]
+	}
+	return nil
+}
