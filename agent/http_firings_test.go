@@ -52,5 +52,6 @@ func TestFiringResultsHaveStandingsAndRemedies(t *testing.T) {
 	archived := ask(day(days/3), day(days/3+3))
 	require.Equal(t, []string{"success, done", "skipped, not-needed", "failure, unknown", "success, done"}, lists.Map(archived, summary), "archived results")
 	assert.Equal(t, repairOf(day(days/3+failed)), archived[failed].Command, "remedy of an archived failure")
+	assert.Equal(t, archived, ask(day(days/3), time.Time{})[:len(archived)], "first results of a period without an end")
 	assert.Equal(t, archived[failed:failed+1], ask(day(days/3+failed), day(days/3+failed)), "results of one firing")
 }

@@ -157,7 +157,7 @@ const devIntroduction = `This is yacron2 in development mode: one node, everythi
 %[2]s
 Its API is on %[1]s. Try, in another terminal:
 
-  yacron2 job list              or  curl %[1]s/status
+  yacron2 jobs              or  curl %[1]s/status
   yacron2 run hello             or  curl -X POST %[1]s/jobs/hello/start
   yacron2 job history hello     or  curl %[1]s/jobs/hello/runs
 

@@ -328,7 +328,7 @@ func TestAgentRunsJobs(t *testing.T) {
 	run(t, env, "job", "logs", "endless").expect(t, exitOK, nil, []string{"endless: no run is known"})
 	run(t, env, "job", "run", "endless").expect(t, exitOK, []string{"Started endless"}, nil)
 	p.await("going on")
-	run(t, env, "job", "list").expect(t, exitOK, []string{"3 jobs, 1 running, 1 disabled", "running on ", ", pid ", "failure (3) "}, nil)
+	run(t, env, "job", "list").expect(t, exitOK, []string{"3 jobs, 1 failing, 1 running, 1 disabled", "running, pid ", "failure (3) "}, nil)
 	run(t, env, "job", "cancel", "endless").expect(t, exitOK, []string{"Cancelled endless"}, nil)
 	run(t, env, "job", "cancel", "endless").expect(t, exitFailed, nil, []string{"request failed: job 'endless' is not running"})
 	run(t, env, "job", "show", "endless").expect(t, exitOK, []string{"cancelled"}, nil)

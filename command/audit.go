@@ -42,7 +42,7 @@ request failed, 2 invalid usage.`)
 	return func(ctx context.Context) error {
 		result, err := c.auditWithProgress(ctx, from, to)
 		if err == nil && !c.selection.IsAll() && len(result.Jobs) == 0 {
-			c.warnf("no job with a schedule matches the selection: yacron2 job list shows all jobs")
+			c.warnf("no job with a schedule matches the selection: yacron2 jobs shows all jobs")
 		}
 		if err := c.show(&result, queryError(err), func() { printAudit(c.Env, &result, *all || !c.selection.IsAll()) }); err != nil {
 			return err

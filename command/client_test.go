@@ -27,9 +27,9 @@ func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
 		code        int
 		asked       string
 	}{
-		{version.Version, true, reads, exitOK, "GET /jobs, GET /removed-runs"},
+		{version.Version, true, reads, exitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
 		{version.Version, true, changes, exitOK, "GET /version, POST /snapshot/restore"},
-		{"0.12.0", true, reads, exitOK, "GET /jobs, GET /removed-runs"},
+		{"0.12.0", true, reads, exitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
 		{"0.12.0", true, changes, exitOK, "GET /version, POST /snapshot/restore"},
 		{"0.11.0", true, reads, exitFailed, "GET /jobs"},
 		{"0.10.0", false, reads, exitFailed, "GET /jobs, GET /version"},

@@ -123,7 +123,7 @@ func (c *command) listInvitations(ctx context.Context) error {
 			return
 		}
 		row := func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires), invitationOptions(i)} }
-		table(c.Stdout, []string{"NAME", "EXPIRES", "OPTIONS"}, each(open, row), "OPTIONS")
+		c.table([]string{"NAME", "EXPIRES", "OPTIONS"}, each(open, row), "OPTIONS")
 	})
 }
 

@@ -55,6 +55,8 @@ func commands(env Env) (list []*command) {
 	add("node", noAgent, argSubcommand, group("Take nodes out of service and back"))
 	add("node drain", changesAgent, argNode, nodeDrainCommand)
 	add("node undrain", changesAgent, argNode, nodeUndrainCommand)
+	add("jobs", readsAgent, argJobSet, jobListCommand)
+	add("logs", readsAgent, argJobSet, jobLogsCommand)
 	add("why", readsAgent, argJob, whyCommand)
 	add("run", changesAgent, argJobSet, runCommand)
 	add("repair", changesAgent, argJobSet, repairCommand)
@@ -74,10 +76,8 @@ func commands(env Env) (list []*command) {
 	add("report", noAgent, argSubcommand, group("Test notifications"))
 	add("report test", changesAgent, argJobs, reportTestCommand)
 	add("job", noAgent, argSubcommand, group("Inspect and try jobs"))
-	add("job list", readsAgent, argJobSet, jobListCommand)
 	add("job show", readsAgent, argJob, jobShowCommand)
 	add("job history", readsAgent, argJob, jobHistoryCommand)
-	add("job logs", readsAgent, argJobSet, jobLogsCommand)
 	add("job try", noAgent, argJobPaths, jobTryCommand)
 	add("chain", noAgent, argSubcommand, group("Inspect, start, retry and approve chains of jobs"))
 	add("chain list", readsAgent, argNone, chainListCommand)
@@ -135,6 +135,10 @@ func Run(args []string, env Env) int {
 		_, _ = fmt.Fprintln(env.Stderr, overview(all))
 		return exitMisuse
 	}
+	if !completes && slices.Equal(args, []string{"help", "all"}) {
+		root.printf("%s\n", listCommands(all, topics...))
+		return exitOK
+	}
 	if !completes && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), helpFlags[0])
 	}
@@ -152,9 +156,9 @@ func Run(args []string, env Env) int {
 	program.Autocomplete = completes // otherwise there would be options that edit the user's files
 	for _, c := range all {
 		program.Commands[c.name] = func() (cli.Command, error) { return c, nil }
-		if slices.Contains(jobAliases, c.name) {
-			program.Commands["job "+c.name] = program.Commands[c.name]
-		}
+	}
+	for word, name := range jobAliases {
+		program.Commands["job "+word] = program.Commands[name]
 	}
 	if name := program.Subcommand(); !completes && name != "" && program.Commands[name] == nil {
 		return root.report(unknownCommand(all, name))
@@ -166,45 +170,8 @@ func Run(args []string, env Env) int {
 	return code
 }
 
-// jobAliases are the commands that may also be typed after "job".
-var jobAliases = []string{"run", "cancel", "pause", "resume"}
-
-// helpFlags request help in any position.
-var helpFlags = []string{"-h", "-help", "--help"}
-
-// topics lists the commands in the order of the overview, with their headings.
-var topics = []struct {
-	heading  string
-	commands []string
-}{
-	{"Everyday use", []string{
-		"agent", "status", "dashboard", "job list", "job logs", "why", "run", "cancel", "pause", "resume", "repair", "validate",
-	}},
-	{"Write and deploy jobs", []string{"job try", "next", "config show", "config schema", "reload", "plan", "apply"}},
-	{"Find out what happened", []string{"job show", "job history", "runs", "audit", "actions", "events", "monitor"}},
-	{"Manage alerts", []string{"silence", "unsilence", "report test"}},
-	{"Work with chains of jobs", []string{"chain list", "chain show", "chain run", "chain retry", "chain approve"}},
-	{"Operate a cluster", []string{"members", "leader", "fleet", "node drain", "node undrain"}},
-	{"Build and change a cluster", []string{
-		"size", "cluster init", "cluster invite", "cluster join", "cluster tag", "cluster promote", "cluster demote",
-		"cluster remove", "cluster leave", "cluster recover",
-	}},
-	{"Control access", []string{"token create", "tls ca create", "tls cert create", "tls inspect"}},
-	{"Maintain the installation", []string{"snapshot save", "snapshot restore", "completion", "version"}},
-}
-
-// overview lists the commands by topic.
-func overview(all []*command) string {
-	text := "Usage: yacron2 COMMAND [options] [arguments]\n\nA cron agent, alone or as a cluster that runs each job once.\n"
-	for _, topic := range topics {
-		text += "\n" + topic.heading + ":\n"
-		for _, name := range topic.commands {
-			c := all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })]
-			text += fmt.Sprintf("  %-16s  %s\n", name, c.synopsis)
-		}
-	}
-	return text + "\nyacron2 help COMMAND lists the options of a command."
-}
+// jobAliases maps the words that may also be typed after "job" to their commands.
+var jobAliases = map[string]string{"list": "jobs", "logs": "logs", "run": "run", "cancel": "cancel", "pause": "pause", "resume": "resume"}
 
 // group defines a command that only contains subcommands. It runs if what follows is none of them.
 func group(synopsis string) func(*command) action {

@@ -2,14 +2,18 @@ package command
 
 import (
 	"bytes"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"mvdan.cc/sh/v3/shell"
 
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -22,7 +26,8 @@ func TestOverview(t *testing.T) {
 	}
 	run(t, nil).expect(t, exitMisuse, nil, []string{"Usage: yacron2 COMMAND"})
 
-	overview := run(t, nil, "help").out
+	overview := run(t, nil, "help", "all").out
+	golden(t, "help/all.txt", overview)
 	for _, c := range commands(Env{Getenv: os.Getenv}) {
 		if c.takes != argSubcommand {
 			assert.Equal(t, 1, strings.Count(overview, "\n  "+c.name+"  "), "lines for %s", c.name)
@@ -196,8 +201,21 @@ func TestCommandsAreDocumented(t *testing.T) {
 }
 
 func TestJobAliases(t *testing.T) {
-	for _, name := range jobAliases {
-		assert.Equal(t, runHelp(name, "-help"), runHelp("job", name, "-help"), "help of job %s", name)
-		assert.NotContains(t, runHelp("-help").out, "job "+name, "overview")
+	for word, name := range jobAliases {
+		assert.Equal(t, runHelp(name, "-help"), runHelp("job", word, "-help"), "help of job %s", word)
+		assert.NotContains(t, runHelp("help", "all").out, "job "+word, "list of commands")
+	}
+}
+
+func TestExamplesOfEverydayCommandsAreValid(t *testing.T) {
+	for _, name := range everyday.commands {
+		require.Contains(t, examples, name)
+		for _, e := range examples[name] {
+			all := commands(testEnv(nil, io.Discard, io.Discard))
+			c := all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })]
+			words, err := shell.Fields(e.arguments, nil)
+			require.NoError(t, err)
+			assert.NoError(t, c.parse(words), "yacron2 %s %s", name, e.arguments)
+		}
 	}
 }

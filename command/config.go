@@ -56,7 +56,7 @@ It covers keys, types and ranges. yacron2 validate checks everything.`)
 
 // printValues prints a table of configuration values. The value is the last column, because some values are long.
 func printValues(e Env, list []config.Value) {
-	table(e.Stdout, []string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
+	e.table([]string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
 		return []string{v.Key, v.Origin.String(), valueText(v.Text)}
 	}))
 }

@@ -32,6 +32,8 @@ type Env struct {
 	TCPAddress string
 	// Terminal reports whether a writer is a terminal, which obeys control sequences.
 	Terminal func(io.Writer) bool
+	// Width returns the number of columns of the terminal at Stdout, or 0 if it is not known. It may be nil.
+	Width func() int
 }
 
 // ProcessEnv returns the environment of this process.
@@ -39,13 +41,21 @@ func ProcessEnv() Env {
 	return Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
 		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal[io.Writer],
-		Account: agent.OwnPaths(),
+		Account: agent.OwnPaths(), Width: terminalWidth,
 	}
 }
 
 func isTerminal[Stream any](s Stream) bool {
 	file, ok := any(s).(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
+}
+
+func terminalWidth() int {
+	width, _, err := term.GetSize(int(os.Stdout.Fd()))
+	if err != nil {
+		return 0
+	}
+	return width
 }
 
 // isPipe reports whether another program reads what is written to w. Some shells and SSH servers use sockets as pipes.

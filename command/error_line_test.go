@@ -25,9 +25,9 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 	})}
 	want := []string{"exited with code 1; output: " + plain(line) + "\n"}
 
-	run(t, env, "status").expect(t, exitFailed, want, nil)
+	run(t, env, "status").expect(t, exitFailed, []string{"exited with code 1\n  " + plain(line) + "\n"}, nil)
 	run(t, env, "status", "-format=json").expect(t, exitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
-	run(t, env, "why", "load").expect(t, exitOK, want, nil)
+	run(t, env, "why", "load").expect(t, exitOK, []string{"load failed: exited with code 1\n", plain(line) + "\n"}, nil)
 	run(t, env, "job", "show", "load").expect(t, exitOK, want, nil)
 	run(t, env, "job", "history", "load").expect(t, exitOK, want, nil)
 	run(t, env, "runs").expect(t, exitOK, want, nil)

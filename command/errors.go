@@ -67,7 +67,7 @@ func (c *command) report(err error) int {
 	switch {
 	case f.code != exitMisuse || len(f.hints) > 0:
 	case c.name == "":
-		c.hintf("yacron2 -help lists the commands")
+		c.hintf("yacron2 help all lists the commands")
 	default:
 		c.hintf("yacron2 %s -help lists the options", c.name)
 	}

@@ -45,7 +45,7 @@ jobs:
 	const date, round = "-at=2026-02-10", "2026-02-09 17:30:00Z"
 	run(t, env, "job", "run", "export", date).expect(t, exitOK, []string{"Started export"}, []string{"-at 2026-02-09T17:30:00Z"})
 	awaitOutput(t, env, round+"\nState +upload failed", "chain", "show", "upload", date)
-	run(t, env, "why", "upload", date).expect(t, exitOK, []string{round + ": failure"}, nil)
+	run(t, env, "why", "upload", date).expect(t, exitOK, []string{"upload failed", "2026-02-10 02:30:00+09:00"}, nil)
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "fixed"), nil, 0o600))
 	run(t, env, "chain", "retry", "export", date).expect(t, exitOK, []string{"Started upload on a in the round of " + round}, nil)
@@ -74,7 +74,7 @@ jobs:
 	run(t, env, "job", "run", "twice", date, "-again").expect(t, exitFailed, nil, both)
 
 	// At noon, the day's second firing is still in the future.
-	run(t, env, "why", "twice", "-at=2026-03-01").expect(t, exitOK, []string{"2026-03-01 05:00:00Z"}, nil)
+	run(t, env, "why", "twice", "-at=2026-03-01").expect(t, exitOK, []string{"2026-03-01 06:00:00+01:00"}, nil)
 
 	none := []string{"twice has no past firing or round on 2025-02-10"}
 	run(t, env, "chain", "show", "twice", "-at=2025-02-10").expect(t, exitOK, []string{"unknown round"}, none)
@@ -92,7 +92,7 @@ jobs:
 `)
 	const date = "-at=2026-02-10"
 	midnight := time.Date(2026, 2, 10, 0, 0, 0, 0, time.UTC)
-	run(t, env, "why", "eastern", date).expect(t, exitOK, []string{"2026-02-10 00:00:00Z"}, nil)
+	run(t, env, "why", "eastern", date).expect(t, exitOK, []string{"2026-02-10 09:00:00+09:00"}, nil)
 
 	run(t, env, "job", "run", "hourly", "-at=2026-02-10T05:00:00Z", "-wait").requireCode(t, exitOK)
 	assert.WithinDuration(t, midnight.Add(5*time.Hour), shownRound(t, env, "hourly", date), 0, "the round while midnight has none")

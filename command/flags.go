@@ -139,7 +139,7 @@ var errNotInstant = errors.New("expected a time such as 2026-03-29T01:30:00Z or 
 
 // parseInstant accepts RFC 3339, the form that the tables show, and a date, which means midnight UTC.
 func parseInstant(value string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
+	for _, layout := range []string{time.RFC3339, instantLayout, time.DateOnly} {
 		switch at, err := time.Parse(layout, value); {
 		case err != nil:
 		case at.UTC().Year() <= 1: // the zero time would mean that the option was not given

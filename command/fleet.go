@@ -24,10 +24,10 @@ only with the gossip backend.`)
 		fleet, err := c.client.Fleet(ctx)
 		if err != nil || c.format == formatJSON || !fleet.Enabled {
 			return c.show(fleet, err, func() {
-				c.printf("This agent has no data from other nodes: yacron2 job list shows its own jobs.\n")
+				c.printf("This agent has no data from other nodes: yacron2 jobs shows its own jobs.\n")
 			})
 		}
-		table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
+		c.table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
 		var names []string
 		for _, n := range fleet.Nodes {
 			names = slices.AppendSeq(names, maps.Keys(n.Jobs))

@@ -25,13 +25,25 @@ func healthOf(j *api.Job) *api.JobHealth { return cmp.Or(j.Health, &api.JobHealt
 // listedSteps is the maximum number of blocked steps that are listed by name for a condition.
 const listedSteps = 3
 
-func conditionText(c api.Condition, now time.Time) string {
-	return join(" ", ago(c.At.Time, now), c.Detail) + streakText(c) + prefixed("; it holds up ", namesText(c.Blocks, listedSteps))
+// conditionText describes a condition. It omits the name of the node if the agent is alone.
+func conditionText(c api.Condition, now time.Time, isAlone bool) string {
+	text := join(" ", ago(c.At.Time, now), c.Detail)
+	if rest, hasNode := strings.CutPrefix(c.Detail, "on "+c.Node+": "); hasNode && isAlone {
+		text = join(": ", ago(c.At.Time, now), rest)
+	}
+	return join("; ", text, streakText(c), blocksText(c))
 }
 
-// streakText says since when and how often a job has failed, if it has failed more than once.
+// streakText says how many firings of a failing job are undone, if there are several.
 func streakText(c api.Condition) string {
-	return textIf(c.Failures > 1, "; "+count(c.Failures, "failure")+" since "+instantText(c.Since))
+	if c.Failures == 0 || c.Undone == nil || c.Undone.Count < 2 {
+		return ""
+	}
+	return count(int(c.Undone.Count), "firing") + " undone since " + instantText(c.Undone.First)
+}
+
+func blocksText(c api.Condition) string {
+	return prefixed("it holds up ", namesText(c.Blocks, listedSteps))
 }
 
 // dismissalRows returns a row for each of the newest dismissals.
@@ -47,12 +59,12 @@ func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }
 
 // conditionRows returns a row for each condition of a job, each followed by the suggested repair. It then adds a row
 // for each worker from which the job is withheld. h may be nil.
-func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
+func conditionRows(h *api.JobHealth, now time.Time, zone jobZone) (rows [][2]string) {
 	if h == nil {
 		return nil
 	}
 	for _, c := range h.Conditions {
-		text := withErrorLine(conditionText(c, now)+textIf(c.Silenced, silencedMark), c.ErrorLine)
+		text := withErrorLine(zone.convert(conditionText(c, now, false))+textIf(c.Silenced, silencedMark), c.ErrorLine)
 		rows = append(rows, [2]string{conditionLabels[c.Kind], text}, [2]string{"", repairText(c)})
 	}
 	for _, w := range h.Withheld {
@@ -61,10 +73,12 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 	return rows
 }
 
+// problemKinds are the kinds of conditions that are problems, the worst first.
+var problemKinds = []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning}
+
 // problemsText names the problems of a job, and says whether the job is blocked. h may be nil.
 func problemsText(h *api.JobHealth) string {
-	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning}
-	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil })
+	kinds := slices.DeleteFunc(slices.Clone(problemKinds), func(kind string) bool { return h.Condition(kind) == nil })
 	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
 	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)
 	problems := strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)

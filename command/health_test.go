@@ -42,7 +42,7 @@ func TestRetryOfAStepThatMayStillRun(t *testing.T) {
 func TestLongCellWidensOnlyItsRow(t *testing.T) {
 	var out strings.Builder
 	long := strings.Repeat("x", 60)
-	table(&out, []string{"JOB", "STATE"}, [][]string{{long, "due"}, {"backup", "due"}})
+	new(testEnv(nil, &out, nil)).table([]string{"JOB", "STATE"}, [][]string{{long, "due"}, {"backup", "due"}})
 	if want := "JOB     STATE\n" + long + "  due\nbackup  due\n"; out.String() != want {
 		t.Errorf("got\n%s", &out)
 	}

@@ -123,7 +123,7 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 			return failf("the job %q was renamed to %q", c.job, job.Name).withHint("repeat the command with the new name")
 		}
 	}
-	hint := "yacron2 job list shows all jobs"
+	hint := "yacron2 jobs shows all jobs"
 	if c.asksConfined(ctx) {
 		hint = confinedHint
 	}
@@ -135,6 +135,14 @@ func (c *command) asksConfined(ctx context.Context) bool {
 	cluster, _ := c.client.Cluster(ctx) // only for the wording of another error
 	return cluster.Confined
 }
+
+// asksSingleAgent reports whether the connected agent is known to have no cluster. Texts then omit the name of its node.
+func (c *command) asksSingleAgent(ctx context.Context) bool {
+	cluster, err := c.client.Cluster(ctx)
+	return err == nil && isSingleAgent(&cluster)
+}
+
+func isSingleAgent(c *api.Cluster) bool { return !c.Enabled && c.Error == "" }
 
 // placeText says where a request was carried out. node is "" for the connected one.
 func (c *command) placeText(node string) string {

@@ -69,6 +69,7 @@ func capturesText(job *api.Job) string {
 func printJob(e Env, job *api.Job) {
 	var rows [][2]string
 	add := func(label, text string) { rows = append(rows, labelledLines(label, text)...) }
+	zone := zoneFor(job)
 	add("Job", job.Name)
 	add("Formerly", strings.Join(job.FormerNames, ", "))
 	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
@@ -80,19 +81,19 @@ func printJob(e Env, job *api.Job) {
 	add("Files", strings.Join(each(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))
-	add("State", stateText(job, e.Now()))
+	add("State", zone.convert(stateText(job, e.Now())))
 	for _, r := range job.RunningOn {
 		r.Trigger = pollTrigger(r.Trigger, job.Polls)
-		rows = append(rows, runningRow(r))
+		rows = append(rows, runningRow(r, zone))
 	}
 	add("Description", job.Description)
 	add("Labels", strings.Join(jobset.Pairs(job.Labels), ", "))
 	if job.Health != nil {
-		rows = append(rows, conditionRows(job.Health, e.Now())...)
+		rows = append(rows, conditionRows(job.Health, e.Now(), zone)...)
 	} else {
 		add("Overdue", strings.Join(job.Overdue, ", "))
 		if job.Paused != nil {
-			add("Paused", health.PauseText(job.Paused))
+			add("Paused", zone.convert(health.PauseText(job.Paused)))
 		}
 	}
 	for _, p := range job.Parameters {
@@ -101,9 +102,9 @@ func printJob(e Env, job *api.Job) {
 	switch {
 	case job.Health.Condition(api.ConditionApproval) != nil: // that has the rounds
 	case len(job.After) > 0:
-		add("Rounds", owedText(job.Owed))
+		add("Rounds", zone.convert(owedText(job.Owed)))
 	default:
-		add("Owed", owedText(job.Owed))
+		add("Owed", zone.convert(owedText(job.Owed)))
 	}
 	if job.Route != nil {
 		add("Route", cmp.Or(*job.Route, "none, so onProblem.report gets its problems"))
@@ -122,7 +123,7 @@ func printJob(e Env, job *api.Job) {
 		add("Reason", causeText(last))
 		rows = append(rows, valueRows("Values", last)...)
 	}
-	add(retryLabel(job.Polls), retryText(pendingRetry(job.Retry, job.LastRun, e.Now())))
+	add(retryLabel(job.Polls), zone.convert(retryText(pendingRetry(job.Retry, job.LastRun, e.Now()))))
 	pairs(e.Stdout, rows)
 }
 

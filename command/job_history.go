@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/jobset"
 )
 
 func jobHistoryCommand(c *command) action {
@@ -36,8 +35,9 @@ them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 			}
 			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", runs.OnNode)), summary)
 			c.newPollNamer().renameRuns(ctx, c.job, runs.Runs)
-			printRuns(c.Env, runs.Runs)
-			printMissed(c.Env, runs.Missed)
+			job, _ := c.client.Job(ctx, c.job) // only for the zone
+			printRuns(c.Env, runs.Runs, zoneFor(&job))
+			printMissed(c.Env, runs.Missed, zoneFor(&job))
 		})
 	})
 }
@@ -97,35 +97,33 @@ func (c *command) readRuns(ctx context.Context, recent *api.Runs, q api.RunQuery
 }
 
 // printMissed lists firings that did not run, if there are any.
-func printMissed(e Env, list []api.Missed) {
+func printMissed(e Env, list []api.Missed, zone jobZone) {
 	e.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
-		return []string{firingsText(m.First, m.Firing, m.Count), m.Code, m.Node, m.Reason}
+		return []string{zone.convert(firingsText(m.First, m.Firing, m.Count)), m.Code, m.Node, zone.convert(m.Reason)}
 	}))
 }
 
 // printRuns lists finished runs, if there are any.
-func printRuns(e Env, runs []api.Run) {
+func printRuns(e Env, runs []api.Run, zone jobZone) {
 	e.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
 			exit = codeText(*r.ExitCode)
 		}
 		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
-		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
-			runTriggerText(&r), r.Node, explainedReasonText(&r)}
+		return []string{zone.instant(r.Firing), zone.instant(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
+			runTriggerText(&r), r.Node, withErrorLine(zone.convert(reasonText(&r)), r.ErrorLine)}
 	}))
 }
 
 // recordsOf returns the newest n records that match q and belong to the job named q.Job. They may have its former name.
 func recordsOf(ctx context.Context, client *api.Client, q api.RunQuery, n int) (records []api.RunRecord, err error) {
-	// The agent treats a name that contains * as a pattern, so it also returns the records of other matching jobs.
-	isOfOtherJob := func(r api.RunRecord) bool { return r.Job != q.Job && jobset.Match(q.Job, r.Job) }
 	for more := true; more && len(records) < n; more = q.Cursor != "" {
 		page, err := client.QueryRuns(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		records = append(records, slices.DeleteFunc(page.Runs, isOfOtherJob)...)
+		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return isOfOtherJob(r, q.Job) })...)
 		q.Cursor = page.NextCursor
 	}
 	return records[:min(len(records), n)], nil

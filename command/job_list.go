@@ -12,8 +12,8 @@ import (
 
 func jobListCommand(c *command) action {
 	c.describe("List the jobs", selectionUsage, `
-Lists the jobs in configuration order, with their current runs and latest
-results on all nodes. With -format=json, prints the response of GET /jobs.
+Lists the jobs in configuration order, with their state, their last run on any
+node and their next run. With -format=json, prints the response of GET /jobs.
 
 Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
@@ -26,6 +26,7 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 		if len(c.selection.Patterns) == 1 { // A JobQuery has only one pattern.
 			q.Match = c.selection.Patterns[0]
 		}
+		now := c.Now() // The agent counts the time to the next firings from the start of the request.
 		jobs, err := c.scopedClient().QueryJobs(ctx, q)
 		if err != nil {
 			return err
@@ -46,7 +47,7 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 			if len(jobs) == 0 && (!c.selection.IsAll() || *node != "") {
 				c.printf("No job matches.\n")
 			} else {
-				printJobs(c.Env, jobs)
+				printJobs(c.Env, jobs, now, c.asksSingleAgent(ctx))
 			}
 			printRemovedRuns(c.Env, removed, math.MaxInt)
 		})
@@ -111,24 +112,4 @@ func getsSharedJob(host *health.Host, job *api.Job) bool {
 		return selector.NamesConfined(host.Name, host.Tags)
 	}
 	return host.Matches(selector, runsOnEachNode(job))
-}
-
-func printJobs(e Env, jobs []api.Job) {
-	if len(jobs) == 0 {
-		e.printf("This agent has no jobs.\n")
-		return
-	}
-	running, disabled := 0, 0
-	rows := make([][]string, len(jobs))
-	for i, j := range jobs {
-		if j.Running {
-			running++
-		}
-		if !j.Enabled {
-			disabled++
-		}
-		rows[i] = []string{j.Name, j.Host, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), policyText(&j), ownerText(&j, "-")}
-	}
-	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
-	table(e.Stdout, []string{"JOB", "HOST", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "HOST", "PROBLEM", "POLICY", "OWNER")
 }

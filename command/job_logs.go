@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// jobLogs holds the options of `job logs`.
+// jobLogs holds the options of `logs`.
 type jobLogs struct {
 	*command
 	run, node           string
@@ -35,7 +35,7 @@ cannot control your terminal. Files and pipes get the output unchanged.
 
 Exit codes: 0 success, 1 the request failed or was interrupted, or the node with
 the output cannot be asked, 2 invalid usage.`)
-	c.flags.StringVar(&c.run, "run", "", "Print the whole output of the run with this `ID`.")
+	c.flags.StringVar(&c.run, "run", "", "Print the whole output of the run with this `ID`, or with these last eight digits.")
 	c.flags.BoolVar(&c.failed, "failed", false, "Print the whole output of the newest run that failed or was lost.")
 	c.flags.BoolVar(&c.follow, "f", false, "Follow the output until the run ends.")
 	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
@@ -62,9 +62,12 @@ the output cannot be asked, 2 invalid usage.`)
 			}
 		}
 		if c.failed {
-			if c.run, err = c.newestFailure(ctx); err != nil {
-				return err
-			}
+			c.run, err = c.newestFailure(ctx)
+		} else {
+			c.run, err = c.wholeRunID(ctx, c.run)
+		}
+		if err != nil {
+			return err
 		}
 		if c.run == "" {
 			err = c.printLatest(ctx)
@@ -90,11 +93,12 @@ func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if len(failures) > 0 && failures[0].Run != nil {
-		run := failures[0].Run
+		run, zone := failures[0].Run, zoneFor(&job)
+		id := c.style().runID(run.ID)
 		if run.Outcome == api.OutcomeLost { // The time of its end is unknown.
-			c.notef("run %s started on node %s at %s, and was lost", run.ID, run.Node, instantText(run.StartedAt))
+			c.notef("run %s started on node %s at %s, and was lost", id, run.Node, zone.instant(run.StartedAt))
 		} else {
-			c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
+			c.notef("run %s failed on node %s at %s", id, run.Node, zone.instant(run.FinishedAt))
 		}
 		return run.ID, nil
 	}
@@ -194,7 +198,7 @@ func (c *jobLogs) explainNoRun(ctx context.Context) {
 	runs := slices.DeleteFunc(why.Runs, func(r api.Run) bool { return c.node != "" && r.Node != c.node })
 	switch {
 	case len(runs) > 0:
-		c.hintf("%s has no recent output: -run %s selects its newest recorded run", c.job, runs[len(runs)-1].ID)
+		c.hintf("%s has no recent output: -run %s selects its newest recorded run", c.job, c.style().runID(runs[len(runs)-1].ID))
 	case !why.RecordsFrom.IsZero():
 		c.hintf("%s: %s", c.job, lacksRecordsText(why.RecordsFrom))
 	case c.nodeOnly || c.node != "":

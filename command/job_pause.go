@@ -16,22 +16,10 @@ const maxPause = 30 * 24 * time.Hour
 func pauseCommand(c *command) action {
 	c.describe("Pause jobs on all nodes", selectionUsage, `
 Skips a job's firings until the pause expires or you resume the job. Skipped
-firings do not run later. Retries, and the rounds of a step in a chain, wait and
-run after the pause. Current runs continue, and yacron2 run still works.
-With a data directory, a pause survives restarts.
+firings do not run later. Current runs continue, and yacron2 run still works.
+A pause applies to all nodes, unless you set -node.
 
--from plans a pause that begins later, always on all nodes.
-
-Each name or pattern is a pause of its own, and -label narrows each of them. A
-pause applies to all nodes, unless you set -node. Patterns and labels also cover
-jobs that match later; to exempt one, use yacron2 resume JOB.
-
-If the pause has reached no node that can run the job, the command fails, and
-says whether the pause will still take effect.
-
--wait returns once every node that may run the jobs has the pause, and no run is
-granted or in progress. It fails if the pause ends first, or if such a node has
-not confirmed the pause for 30 seconds. A failed wait does not end the pause.
+The manual's page "Pause jobs and silence alerts" has the rules.
 
 Exit codes: 0 paused, 1 the request failed or has reached no node that can run
 the job, or the wait has failed, 2 invalid usage.`)

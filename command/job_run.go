@@ -37,37 +37,13 @@ prints the run ID. If the job has no single owner, or on a lease backend, it
 starts on the connected node.
 
 If a pattern or -label selects several jobs, the command lists them and asks first.
-It starts the jobs in turn, and continues after a failure. If it waits for a job,
-the next job starts after that one has ended.
 
-With concurrencyPolicy: Forbid, nothing starts while the job is running on any
-node. With Replace, the same applies to -at and -from. -from waits for the end
-of that run, for up to 30 seconds plus twice its own longest run.
+-at and -from run past firings that have not run on any node. Use repair for the
+firings that have failed. With -node all or a tag, the job starts on all hosts at
+once, or with -batch on a few at a time. The command waits for the result only
+with -wait, -from or -batch.
 
--at and -from run past firings that have not run on any node. The job receives
-the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
-is that whole day in the job's time zone. In a chain, the later steps run too,
-but the command does not wait for them. Without -at or -from, they do not run.
-Use repair for the firings that have failed.
-
--again keeps the -set values of a run that did not succeed, and prints them. If a
-run succeeded with values other than the defaults, you must set them explicitly.
-
-With -node all or a tag, the job starts on all hosts at once. -batch runs it on a
-few hosts at a time instead, in the order of their names. If it stops, it prints
-the command for the hosts that were not tried. A host that cannot be reached has
-failed, unless it is a worker that may be away. A job with Forbid is allowed with
--batch 1.
-
-The command waits for the result only with -wait, -from or -batch. If a connection
-breaks, it reconnects, and gives up after five minutes without an answer from the
-host. With -wait alone, Ctrl-C asks whether to cancel the job.
-
--format=json prints one object, or a list with -from and with -node all or a tag.
-Unless a single job is named, it prints a list whose entries have the key "job".
-If the command has waited, the key "run" contains the result, and the job's
-output goes to standard error. With -batch, the list has every host, and the key
-"result" is succeeded, failed, running, away or not-tried.
+The manual's page "Run a job by hand" has the rules.
 
 Exit codes:
   0    started or queued; with -from, all firings have succeeded, now or before

@@ -85,7 +85,7 @@ func TestJobShow(t *testing.T) {
 	gated := serve(t, map[string]any{"/jobs/backup": spreadJobs()[0]})
 	run(t, nil, "job", "show", "backup", "-address", gated).expect(t, exitOK, []string{"Policy    Leader\n", "Owner     yacron-b\n"}, nil)
 	run(t, nil, "job", "show", "bakcup", "-address", address).
-		expect(t, exitFailed, nil, []string{`error: the agent has no job "bakcup", did you mean "backup"?`, "hint: yacron2 job list"})
+		expect(t, exitFailed, nil, []string{`error: the agent has no job "bakcup", did you mean "backup"?`, "hint: yacron2 jobs"})
 }
 
 func TestJobHistory(t *testing.T) {
@@ -285,11 +285,11 @@ jobs:
 	}
 	shows("attempt 2, due at ", "why", "flaky")
 	run(t, env, "job", "run", "flaky")
-	shows("(manual): failure", "why", "flaky")
+	shows("(manual)", "why", "flaky")
 	shows("attempt 2, due at ", "job", "show", "flaky")
 	shows("retry due in ", "job", "show", "flaky")
 
-	shows("(attempt ", "why", "endless")
+	shows(" attempts", "why", "endless")
 	run(t, env, "job", "pause", "endless")
 	shows("; waiting: the job is paused", "why", "endless")
 }

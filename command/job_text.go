@@ -113,8 +113,8 @@ func runningText(j *api.Job) string {
 }
 
 // runningRow returns the node and start time of an active run.
-func runningRow(r api.RunningRun) [2]string {
-	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, instantText(r.StartedAt), triggerText(r.Trigger, r.Attempt))
+func runningRow(r api.RunningRun, zone jobZone) [2]string {
+	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, zone.instant(r.StartedAt), triggerText(r.Trigger, r.Attempt))
 	return [2]string{"Runs now", text + textIf(r.Unreachable, unreachableText)}
 }
 
@@ -134,6 +134,20 @@ func dueText(seconds float64) string {
 		return "due now"
 	}
 	return "due " + api.In(seconds)
+}
+
+// nextStart returns the time of a job's next scheduled start, which the agent sends as a duration. It returns the zero time
+// if there is none, or if a pause will skip it.
+func nextStart(j *api.Job, now time.Time) api.Instant {
+	seconds := cmp.Or(j.ScheduledIn, j.NextIn)
+	if seconds == nil {
+		return api.Instant{}
+	}
+	next := now.Add(time.Duration(*seconds * float64(time.Second))).Round(time.Second)
+	if pause := pauseOf(j); pause != nil && (pause.Until.IsZero() || pause.Until.After(next)) {
+		return api.Instant{}
+	}
+	return api.At(next)
 }
 
 // zoneText names the zone of a job's schedule.

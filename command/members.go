@@ -67,7 +67,7 @@ configured cluster is not running, 2 invalid usage.`)
 				printHeadline(c.Env, &cluster)
 				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "OWNS", "TAGS", "LAST ERROR"}
 				rows := each(result.Members, func(m member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
-				table(c.Stdout, header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
+				c.table(header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
 				printDifferences(c.Env, result.Differences)
 				advise(c.Env, result.Advice)
 			}

@@ -219,7 +219,7 @@ func (c *command) printOwed(ctx context.Context, job string) {
 		}
 	}
 	if len(rows) > 0 {
-		table(c.Stdout, []string{"JOB", "OWED"}, rows)
+		c.table([]string{"JOB", "OWED"}, rows)
 		c.printf("\n")
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 const oddlyNamedJobs = `
 jobs:
-  - {name: "-n", schedule: "30 2 * 2 * 2026,2098", command: "exit 3"}
+  - {name: "-n", schedule: "30 2 * 2 * 2026,2098", command: "seq 11 >&2; exit 3"}
   - {name: "rep*", schedule: "30 2 * 2 * 2026,2098", command: "exit 3"}
   - {name: report, schedule: "30 2 * 2 * 2026,2098", command: "exit 3"}
 `
@@ -28,7 +28,7 @@ func TestAdviceForAJobThatLooksLikeAnOption(t *testing.T) {
 		assert.NotEqual(t, exitMisuse, w.run(line[1]).code, "exit code of %s", line[0])
 		advised = append(advised, strings.Fields(line[1])[0])
 	}
-	assert.Subset(t, advised, []string{"why", "run", "job"}, "advised commands in\n%s", printed)
+	assert.Subset(t, advised, []string{"why", "run", "logs"}, "advised commands in\n%s", printed)
 }
 
 func TestRepeatedCommandLineEndsWithANameThatLooksLikeAnOption(t *testing.T) {

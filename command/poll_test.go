@@ -38,7 +38,7 @@ func TestPollingJobIsShownAsWaiting(t *testing.T) {
 	w.run("job history await").expect(t, exitOK, []string{"1 run kept", "success rate 100%"}, nil)
 	for _, line := range []string{"job history await", "runs", "why await", "why await -verbose"} {
 		out := w.run(line).out
-		assert.Regexp(t, `poll \d`, out, line)
+		assert.Regexp(t, `poll \d|\d polls`, out, line)
 		assert.NotContains(t, out, "retry", line)
 	}
 }

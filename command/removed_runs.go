@@ -26,7 +26,7 @@ func printRemovedRuns(e Env, runs []api.RemovedRun, limit int) {
 		return []string{r.Job, removedRunText(r, e.Now()), shell.Command("cancel", r.Job, "-node", r.Node)}
 	})
 	if left := len(runs) - len(rows); left > 0 {
-		rows = append(rows, []string{count(left, "more run"), "yacron2 job list shows all runs", ""})
+		rows = append(rows, []string{count(left, "more run"), "yacron2 jobs shows all runs", ""})
 	}
 	e.printSection([]string{"REMOVED JOB", "STATE", "TO END IT"}, rows)
 }

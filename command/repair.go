@@ -33,18 +33,13 @@ func repairCommand(c *command) action {
 	c.describe("Run again what has failed or was missed", selectionUsage, `
 Finds the firings and rounds that have failed or were missed, shows a plan, and
 asks before it runs them. Without -from, it covers the problems that status
-shows. Each firing gets its own date and values, and a round continues from its
-failed steps. If any job of a chain is selected, so is the chain.
-
-Work that has succeeded is never repeated, even if you interrupt the command and
-start it again, or if two people run it at once. Work that may have been done
-needs -lost. For crontab entries and onMissed: run-once, only the newest firing
-is repaired. -latest covers a job with onMissed: run-all only if you name it.
-
-The firings of a job run in order, and stop at the first new failure.
+shows. Each firing gets its own date and values. Work that has succeeded is never
+repeated, and work that may have been done needs -lost.
 
 -dismiss records instead that nobody will repair these firings, or these manual
 runs. Their problems end, and the next failure is reported as usual.
+
+The manual's page "Repair an outage" has the rules.
 
 Exit codes:
   0    all planned firings have succeeded, or with -dry-run; the plan may have

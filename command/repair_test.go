@@ -212,7 +212,7 @@ func TestRepairNeedsPausedForSkippedFirings(t *testing.T) {
 	w := newWorkshop(t, `
   - {name: tick, schedule: "* * * * * * *", command: 'echo $YACRON2_FIRING >>DIR/done'}`)
 	w.run("pause tick").requireCode(t, exitOK)
-	day := w.await("why tick", `Latest +(\S+) (\S+Z): skipped`)
+	day := w.await("why tick", `(?s)tick was skipped.*?Firings? +(\S+) (\S+Z)`)
 	firing := day[1] + "T" + day[2]
 	repair := "repair -auto-approve -from " + firing + " -to " + firing
 	w.run(repair+" -paused").expect(t, exitOK, []string{"not repeated: the job is paused", "Nothing was changed."}, nil)
@@ -293,9 +293,9 @@ func TestStatusAdvisesOneRepairForManyJobs(t *testing.T) {
 	w := newWorkshop(t, nightly("a", label)+nightly("b", label)+nightly("c", label)+nightly("d", label)+nightly("other"))
 	w.outage(10, 11, "a", "b", "c")
 	w.run("status").expect(t, exitFailed, []string{
-		"; 2 failures since 2026-02-10 02:30:00Z", "fixed: yacron2 repair c -from 2026-02-10T02:30:00Z -to 2026-02-11T02:30:00Z\n",
+		"; 2 firings undone since 2026-02-10 02:30:00Z", "fixed: yacron2 repair c -from 2026-02-10T02:30:00Z -to 2026-02-11T02:30:00Z\n",
 	}, nil)
-	w.run("why a").expect(t, exitOK, []string{"2 failures since 2026-02-10 02:30:00Z"}, nil)
+	w.run("why a").expect(t, exitOK, []string{"2 firings undone since 2026-02-10 02:30:00Z"}, nil)
 
 	w.outage(10, 11, "d", "other")
 	status := w.run("status")

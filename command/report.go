@@ -52,7 +52,7 @@ func printReports(e Env, answers []api.ReportAnswer) {
 	if len(answers) == 0 {
 		return
 	}
-	table(e.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
+	e.table([]string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
 		result := "failed"
 		if a.Delivered {
 			result = "delivered"

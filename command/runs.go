@@ -89,7 +89,7 @@ are in the time zone of this machine. For example:
 // printRuns prints up to limit records of a query, and reports whether there are more.
 func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (hasMore bool, err error) {
 	q.Limit, q.FoldPolls = min(limit, runsPerPage), c.format == formatTable
-	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.format}
+	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.format, layout: newRunsTable(c.style())}
 	polls := c.newPollNamer()
 	var page api.RunPage
 	for page, err = range c.runPages(ctx, q) {
@@ -140,7 +140,15 @@ type runPrinter struct {
 	*bufio.Writer
 	format string
 	count  int // of the records so far
-	widths columnWidths
+	layout *table
+}
+
+func newRunsTable(s style) *table {
+	t := newTable(s, []string{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"})
+	for i, width := range []int{0, 0, 11, 6, 8} { // so that later pages seldom need more
+		t.columns[i].width = width
+	}
+	return t
 }
 
 func (p *runPrinter) print(records []api.RunRecord, last bool) (err error) {
@@ -170,31 +178,22 @@ func (p *runPrinter) json(records []api.RunRecord, last bool) error {
 }
 
 func (p *runPrinter) table(records []api.RunRecord) {
-	rows := each(records, runCells)
-	if p.count == 0 && len(rows) == 0 {
-		rows = [][]string{{"no runs"}}
-	} else if p.count == 0 {
-		rows = append([][]string{{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"}}, rows...)
-		p.widths = columnWidths{0, 0, 11, 6, 8, 0, 0} // so that later pages seldom need more
+	if p.count == 0 && len(records) == 0 {
+		_, _ = p.WriteString("no runs\n")
+		return
 	}
-	for _, row := range rows {
-		for i := range row {
-			row[i] = cmp.Or(plain(row[i]), "-")
-		}
-	}
-	p.widths.fit(rows)
-	p.widths.print(p, rows)
+	p.layout.print(p, each(records, p.cells))
 }
 
-func runCells(r api.RunRecord) []string {
+func (p *runPrinter) cells(r api.RunRecord) []string {
 	if m := r.Missed; m != nil {
 		several := textIf(m.Count > 0, fmt.Sprintf(" (%s firings since %s)", cmp.Or(textIf(m.Count > 1, fmt.Sprint(m.Count)), "all"), instantText(m.First)))
 		return []string{instantText(r.Time), r.Job, r.Status, "", "", m.Node, "", join(": ", m.Code, m.Reason) + several}
 	}
 	run := runOf(r)
 	return []string{
-		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node, run.ID,
-		explainedReasonText(run),
+		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node,
+		p.layout.style.runID(run.ID), explainedReasonText(run),
 	}
 }
 

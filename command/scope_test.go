@@ -60,7 +60,8 @@ func TestScopeOfQuestions(t *testing.T) {
 	} {
 		env, asked := requests(t, api.ScopeCluster, `{"name": "a"}`)
 		run(t, env, append([]string{"job", "history", "a"}, strings.Fields(options)...)...).expect(t, exitOK, []string{"a"}, nil)
-		want = findHost + want
+		findZone := textIf(!strings.Contains(options, "json"), ", GET /jobs/a")
+		want = findHost + want + findZone
 		if got := strings.Join(*asked, ", "); got != want {
 			t.Errorf("%q asks %s, want %s", options, got, want)
 		}

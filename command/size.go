@@ -38,7 +38,7 @@ fault can affect several nodes.`)
 		}
 		return c.show(list, nil, func() {
 			skipped := "SKIPPED OF " + strconv.FormatFloat(*firings, 'f', -1, 64)
-			table(c.Stdout, []string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, each(list, clusterSize.row))
+			c.table([]string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, each(list, clusterSize.row))
 		})
 	}
 }

@@ -43,7 +43,7 @@ in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 			return c.statusUnavailable(err)
 		}
 		if !c.selection.IsAll() && len(s.selected)+len(s.RemovedRuns) == 0 { // A check of jobs that are gone must not pass.
-			return c.statusUnavailable(failf("there is no job to check").withHint("yacron2 job list shows all jobs"))
+			return c.statusUnavailable(failf("there is no job to check").withHint("yacron2 jobs shows all jobs"))
 		}
 		if err := c.show(s.forJSON(), nil, func() { c.printStatus(s) }); err != nil {
 			return err
@@ -98,6 +98,7 @@ type overall struct {
 	Node    *api.Node    `json:"node,omitempty"`
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
+	isAlone    bool               // the agent is not part of a cluster
 	selected   []api.Job          // nil without a selection
 	pausedHere []statusItem       // the NodePauses of the connected node
 	subjects   map[string]subject // of the troubles and notes, by text

@@ -31,7 +31,7 @@ func (c *command) printRepairs(s *overall) {
 				lines = append(lines, item.repair)
 			}
 			if item.hosts > 0 && listHosts == "" {
-				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "job", "list", "-match", item.Job)
+				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "jobs", "-match", item.Job)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &overall{State: stateOK, Cluster: &cluster, subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
+	s := &overall{State: stateOK, Cluster: &cluster, isAlone: isSingleAgent(&cluster), subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
 	if s.Silences, err = client.Silences(ctx); err != nil {
 		return nil, err
 	}
@@ -79,10 +79,10 @@ func (s *overall) addJobs(overview api.Overview, now time.Time) {
 	for _, name := range overview.Chained {
 		chained[name] = true
 	}
+	zones := make(zoneCache)
 	for _, j := range overview.Notable {
-		health := healthOf(&j)
 		for _, list := range s.lists() {
-			item, found := itemFor(&j, health, list.kind, now)
+			item, found := s.itemFor(&j, zones.of(&j), list.kind, now)
 			if !found {
 				continue
 			}

@@ -42,7 +42,7 @@ func drainTexts(c *api.Cluster) []string {
 	return each(c.Drained, func(d api.Drain) string { return drainText(c, d) })
 }
 
-// foldJobs returns the items for the table of jobs. It merges the items on the jobs that several hosts have under one
+// foldJobs returns the items for the list of jobs. It merges the items on the jobs that several hosts have under one
 // name. A job of only a few hosts keeps an item for each host, unless the items would then displace other jobs.
 func foldJobs(items []statusItem) (folded []statusItem) {
 	type key struct {
@@ -90,7 +90,7 @@ func mergeByError(items []statusItem) statusItem {
 	}
 	rest := groups[listedErrors-1:]
 	last := mergeItems(slices.Concat(rest...))
-	last.Detail = count(len(rest), "other error") + ", such as " + last.Detail
+	last.text = count(len(rest), "other error") + ", such as " + last.text
 	return withOtherErrors(append(each(groups[:listedErrors-1], mergeItems), last))
 }
 
@@ -111,8 +111,8 @@ func mergeItems(items []statusItem) statusItem {
 	others := each(items, func(n statusItem) string { return n.Host })
 	others = slices.DeleteFunc(others, func(host string) bool { return host == merged.Host })
 	merged.hosts = len(items)
-	merged.Detail = textIf(!strings.Contains(merged.Detail, merged.Host), "on "+merged.Host+": ") + merged.Detail
-	merged.Detail += "; also on " + namesText(others, fewHosts)
+	merged.text = textIf(!strings.Contains(merged.text, merged.Host), "on "+merged.Host+": ") + merged.text
+	merged.text += "; also on " + namesText(others, fewHosts)
 	return merged
 }
 

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -78,7 +79,7 @@ func failingWith(host, line string) api.Condition {
 func rowsOf(jobs ...api.Job) []string {
 	var s overall
 	s.addJobs(api.Overview{Notable: jobs}, noon)
-	return each(s.jobRows(), func(row []string) string { return row[1] + " | " + row[2] })
+	return each(s.jobEntries(), func(e jobEntry) string { return e.jobs + " | " + strings.Join(e.causes, " | ") })
 }
 
 func hostJobsFailingWith(lines ...string) (jobs []api.Job) {
@@ -91,21 +92,21 @@ func hostJobsFailingWith(lines ...string) (jobs []api.Job) {
 
 func TestHostWithADifferentErrorHasItsOwnRow(t *testing.T) {
 	assert.Equal(t, []string{
-		"x on 3 hosts | on h1: exited with code 1; also on h2, h3; output: harmless",
-		"x on h0 | on h0: exited with code 1; output: corrupt",
+		"x on 3 hosts | on h1: exited with code 1; also on h2, h3 | harmless",
+		"x on h0 | on h0: exited with code 1 | corrupt",
 	}, rowsOf(hostJobsFailingWith("corrupt", "harmless", "harmless", "harmless")...), "jobs of hosts")
 
 	conditions := []api.Condition{failingWith("h0", "harmless"), failingWith("h1", "corrupt")}
 	assert.Equal(t, []string{
-		"x | on h0: exited with code 1; output: harmless",
-		"x | on h1: exited with code 1; output: corrupt",
+		"x | on h0: exited with code 1 | harmless",
+		"x | on h1: exited with code 1 | corrupt",
 	}, rowsOf(api.Job{Name: "x", Health: &api.JobHealth{Conditions: conditions}}), "a job that runs on every node")
 }
 
 func TestLastRowOfAJobCoversTheRemainingErrors(t *testing.T) {
 	rows := rowsOf(hostJobsFailingWith("a", "b", "c", "d", "e", "f", "g")...)
 	require.Len(t, rows, listedErrors, "rows")
-	assert.Equal(t, "x on 3 hosts | 3 other errors, such as on h4: exited with code 1; also on h5, h6; output: e", rows[4], "last row")
+	assert.Equal(t, "x on 3 hosts | 3 other errors, such as on h4: exited with code 1; also on h5, h6 | e", rows[4], "last row")
 }
 
 func TestMissingVoterIsNotListedAmongTheWorkers(t *testing.T) {

@@ -28,6 +28,7 @@ type statusItem struct {
 
 	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
 
+	text          string // Detail for people
 	repair        string // Command with the words before it
 	cause         string // Detail without times
 	hosts         int    // how many hosts the item covers after foldJobs; 0 for a single one
@@ -86,11 +87,13 @@ func (s *overall) problems() []statusItem {
 }
 
 // itemFor joins the conditions of one kind that a job has.
-func itemFor(j *api.Job, health *api.JobHealth, kind string, now time.Time) (item statusItem, found bool) {
+func (s *overall) itemFor(j *api.Job, zone jobZone, kind string, now time.Time) (item statusItem, found bool) {
 	var parts []statusItem
-	for _, c := range health.Conditions {
+	for _, c := range healthOf(j).Conditions {
 		if c.Kind == kind {
-			parts = append(parts, itemForCondition(j, &c, now))
+			part := itemForCondition(j, &c, now)
+			part.text = zone.convert(conditionText(c, now, s.isAlone))
+			parts = append(parts, part)
 		}
 	}
 	if len(parts) == 0 {
@@ -108,11 +111,26 @@ func itemFor(j *api.Job, health *api.JobHealth, kind string, now time.Time) (ite
 
 func itemForCondition(j *api.Job, c *api.Condition, now time.Time) statusItem {
 	return statusItem{
-		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
+		Job: j.Name, Host: j.Host, Detail: detailOf(*c, now), Command: c.Command,
 		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Failures: c.Failures, Since: c.Since, Silenced: c.Silenced,
 		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
 		advisesRepair: c.Remedy.Is(api.RemedyRepair),
 	}
+}
+
+// detailOf returns statusItem.Detail, whose wording programs may rely on.
+func detailOf(c api.Condition, now time.Time) string {
+	failures := textIf(c.Failures > 1, "; "+count(c.Failures, "failure")+" since "+instantText(c.Since))
+	return join(" ", ago(c.At.Time, now), c.Detail) + failures + prefixed("; ", blocksText(c))
+}
+
+// causes returns the lines below the name of the job: each condition, and the line of output that explains it.
+func (n statusItem) causes() []string {
+	lines := []string{n.text, n.ErrorLine}
+	for _, part := range n.parts[min(1, len(n.parts)):] {
+		lines = append(lines, part.text, part.ErrorLine)
+	}
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
 
 func (n statusItem) jobOnHost() string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -39,13 +38,13 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
-// listedItems is how many rows of each kind status prints, so that it fits a screen.
+// listedItems is how many entries of each kind status prints, so that it fits a screen.
 const listedItems = 8
 
 func (c *command) printStatus(s *overall) {
-	c.printf("%s\n\n", s.headline())
+	c.printf("%s\n\n", c.style().paint(headlineColours[s.State], s.headline()))
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
-	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
+	printJobEntries(c.Env, s.jobEntries())
 	printRemovedRuns(c.Env, s.RemovedRuns, listedItems)
 	advise(c.Env, s.fold(s.Troubles))
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
@@ -53,6 +52,8 @@ func (c *command) printStatus(s *overall) {
 	printPeriods(c.Env, s.Planned)
 	c.printRepairs(s)
 }
+
+var headlineColours = map[string]colour{stateOK: green, stateJobs: red, stateTrouble: red}
 
 func (s *overall) headline() string {
 	switch {
@@ -66,15 +67,19 @@ func (s *overall) headline() string {
 	return "The agent is in trouble."
 }
 
-// summaryRows returns the labels and values above the table of jobs. The address stands for an agent without a name.
+// summaryRows returns the labels and values above the list of jobs. The address stands for an agent without a name.
 func (s *overall) summaryRows(address string, now time.Time) [][2]string {
-	rows := [][2]string{{"Asked", cmp.Or(s.Node.Name, address)}}
-	rows = append(rows, clusterRows(s.Cluster)...)
+	var rows [][2]string
+	if !s.isAlone {
+		rows = append([][2]string{{"Asked", cmp.Or(s.Node.Name, address)}}, clusterRows(s.Cluster)...)
+	}
 	rows = append(rows, [2]string{"Jobs", s.jobCounts()})
 	if certs := s.certificates(); len(certs) > 0 {
 		rows = append(rows, [2]string{"Certificates", firstExpiryText(certs, now)})
 	}
-	rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
+	if disk := s.Node.Disk; !s.isAlone || disk == nil || disk.Full || disk.Error != "" {
+		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
+	}
 	for _, text := range s.fold(s.Notes) {
 		rows = append(rows, [2]string{"Note", text})
 	}
@@ -82,7 +87,7 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 }
 
 func (s *overall) jobCounts() string {
-	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
+	counts := []string{count(s.Jobs, "job"), textIf(s.Running > 0, fmt.Sprint(s.Running, " running"))}
 	for _, list := range s.lists() {
 		if n := len(*list.items); n > 0 {
 			_, silenced := list.bySilence()
@@ -90,16 +95,35 @@ func (s *overall) jobCounts() string {
 			counts = append(counts, fmt.Sprint(n, " ", list.label(), remark))
 		}
 	}
-	return strings.Join(counts, ", ")
+	return join(", ", counts...)
 }
 
-func (s *overall) jobRows() (rows [][]string) {
+// jobEntry is a line that names some jobs and their state, with the lines that explain the state.
+type jobEntry struct {
+	state, jobs string
+	colour      colour
+	causes      []string
+}
+
+func (s *overall) jobEntries() (entries []jobEntry) {
 	for _, list := range s.lists() {
 		open, silenced := list.bySilence()
-		rows = append(rows, itemRows(list.label(), foldJobs(open))...)
-		rows = append(rows, itemRows(list.label()+silencedMark, foldJobs(silenced))...)
+		entries = append(entries, entriesOf(list.label(), cmp.Or(stateColours[list.kind], yellow), foldJobs(open))...)
+		entries = append(entries, entriesOf(list.label()+silencedMark, "", foldJobs(silenced))...)
 	}
-	return rows
+	return entries
+}
+
+func printJobEntries(e Env, entries []jobEntry) {
+	if len(entries) > 0 {
+		e.printf("\n")
+	}
+	for _, entry := range entries {
+		e.printf("%s  %s\n", e.style().paint(entry.colour, entry.state), plain(entry.jobs))
+		for _, cause := range entry.causes {
+			e.printf("%s%s\n", causeIndent, plain(cause))
+		}
+	}
 }
 
 func firstExpiryText(certs []api.Certificate, now time.Time) string {
@@ -117,7 +141,7 @@ func diskUsageText(node *api.Node) string {
 
 func clusterRows(c *api.Cluster) [][2]string {
 	if !c.Enabled {
-		return [][2]string{{"Cluster", cmp.Or(textIf(c.Error != "", "not running"), "none")}}
+		return [][2]string{{"Cluster", "not running"}}
 	}
 	rows := [][2]string{{"Quorum", quorumText(c)}, {"Leader", leaderText(c)}}
 	if c.Lease == nil {
@@ -137,25 +161,25 @@ func memberSummary(m member) string {
 	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
 }
 
-// itemRows returns table rows for some items. If there are too many, jobs with the same error share a row. The rows of
-// a job's other errors do not count, so that they displace no job.
-func itemRows(state string, items []statusItem) (rows [][]string) {
+// entriesOf returns the entries for some items. If there are too many, jobs with the same error share an entry. The entries
+// of a job's other errors do not count, so that they displace no job.
+func entriesOf(state string, c colour, items []statusItem) (entries []jobEntry) {
 	groups := each(items, func(n statusItem) []statusItem { return []statusItem{n} })
 	if len(items) > listedItems {
-		groups = lists.Group(items, func(n statusItem) string { return n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
+		groups = lists.Group(items, func(n statusItem) string { return n.text + n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
 	}
 	left := len(items)
 	for _, same := range groups[:min(len(groups), listedItems)] {
-		rows = append(rows, []string{state, namesText(each(same, statusItem.jobOnHost), 2), withErrorLine(same[0].Detail, same[0].ErrorLine)})
+		entries = append(entries, jobEntry{state, namesText(each(same, statusItem.jobOnHost), 2), c, same[0].causes()})
 		for _, n := range same {
-			rows = append(rows, itemRows(state, n.otherErrors)...)
+			entries = append(entries, entriesOf(state, c, n.otherErrors)...)
 		}
 		left -= len(same)
 	}
 	if left > 0 {
-		rows = append(rows, []string{state, fmt.Sprint(left, " more"), "yacron2 job list shows all jobs"})
+		entries = append(entries, jobEntry{state, fmt.Sprint(left, " more"), c, []string{"yacron2 jobs shows all jobs"}})
 	}
-	return rows
+	return entries
 }
 
 // bytesText writes a size in the units of the configuration.

@@ -41,20 +41,20 @@ func TestStatus(t *testing.T) {
 		want   string
 	}{
 		{"/overview", job(), exitOK, "All is well."},
-		{"/overview", job(api.Condition{Kind: api.ConditionPaused, Detail: "until noon"}), exitOK, "paused  backup  until noon"},
+		{"/overview", job(api.Condition{Kind: api.ConditionPaused, Detail: "until noon"}), exitOK, "paused  backup\n  until noon"},
 		{"/overview", job(api.Condition{Kind: api.ConditionApproval}), exitOK, "1 to approve"},
-		{"/overview", job(failed), exitFailed, "failing  backup  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
+		{"/overview", job(failed), exitFailed, "failing  backup\n  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
 		{"/overview", job(failed), exitFailed, "fixed: yacron2 run backup"},
-		{"/overview", job(api.Condition{Kind: api.ConditionMissed, Detail: "no quorum"}), exitFailed, "missed  backup  no quorum"},
+		{"/overview", job(api.Condition{Kind: api.ConditionMissed, Detail: "no quorum"}), exitFailed, "missed  backup\n  no quorum"},
 		{"/overview", job(api.Condition{Kind: api.ConditionStopped}), exitFailed, "1 stopped"},
 		{"/overview", job(api.Condition{Kind: api.ConditionOverdue}), exitFailed, "1 overdue"},
 		{"/config/status", `{"failed_on": ["b"]}`, exitTrouble, "The last reload failed on b"},
 		{"/problems", []api.OpenProblem{{Node: "w1", Cause: "unknown signer", SelfReported: true}}, exitTrouble, "On w1: unknown signer."},
 		{"/problems", []api.OpenProblem{{Node: "w1", Code: api.CodeMemberMissing, Jobs: []string{"dump", "purge"}}}, exitTrouble, "takes over: dump, purge."},
-		{"/overview", api.Overview{Notable: many[:3]}, exitFailed, "paused   job-2"},
+		{"/overview", api.Overview{Notable: many[:3]}, exitFailed, "paused  job-2"},
 		{"/overview", api.Overview{Notable: many}, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
-		{"/cluster", api.Cluster{}, exitOK, "none"},
+		{"/cluster", api.Cluster{}, exitOK, "All is well.\n\nJobs "},
 		{"/cluster", byLease(), exitOK, "the store is reachable"},
 		{"/cluster", api.Cluster{Error: "port in use"}, exitTrouble, "not running: port in use"},
 		{"/cluster", cluster(func(c *api.Cluster) { c.Leader = "" }), exitTrouble, "There is no leader"},
@@ -168,7 +168,7 @@ func TestFailureLeadsToItsRunAndListsItsSteps(t *testing.T) {
 		return len(s.Failing) > 0
 	})
 	run(t, env, "status").expect(t, exitFailed, []string{"1 failing\n", "it holds up check, upload"}, nil)
-	run(t, env, "why", "dump").expect(t, exitOK, []string{"job logs dump -run " + s.Failing[0].RunID + "\n"}, nil)
+	run(t, env, "why", "dump").expect(t, exitOK, []string{"dump failed: exited with code 1\n", "it holds up check, upload", s.Failing[0].Command}, nil)
 }
 
 func TestStatusNotesAnExpiringReusableToken(t *testing.T) {

@@ -33,11 +33,10 @@ var commandGuesses = map[string][]string{
 	"info":           {"status", "job show"},
 	"inspect":        {"job show", "tls inspect"},
 	"job status":     {"job show"},
-	"jobs":           {"job list"},
 	"kill":           {"cancel"},
-	"log":            {"job logs", "monitor"},
-	"logs":           {"job logs", "monitor"},
-	"ls":             {"job list", "chain list"},
+	"log":            {"logs", "monitor"},
+	"list":           {"jobs", "chain list"},
+	"ls":             {"jobs", "chain list"},
 	"node add":       {"cluster invite"},
 	"node list":      {"members"},
 	"node ls":        {"members"},
@@ -45,7 +44,7 @@ var commandGuesses = map[string][]string{
 	"node status":    {"members"},
 	"nodes":          {"members"},
 	"problems":       {"status"},
-	"ps":             {"job list"},
+	"ps":             {"jobs"},
 	"server":         {"agent"},
 	"start":          {"agent", "run", "chain run"},
 	"stop":           {"cancel"},
@@ -105,7 +104,7 @@ func suggestCommand(all []*command, group, word string) string {
 	for _, name := range meant {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
 			inGroup = append(inGroup, rest)
-		} else if group == "job" && slices.Contains(jobAliases, name) {
+		} else if group == "job" && jobAliases[name] != "" {
 			inGroup = append(inGroup, name)
 		}
 	}
@@ -123,7 +122,7 @@ func likelyCommands(all []*command, prefix, word string) []string {
 	for _, c := range all {
 		last := c.name[strings.LastIndex(c.name, " ")+1:]
 		byLastWord[last] = append(byLastWord[last], c.name)
-		if c.name == prefix+last || prefix == "job " && slices.Contains(jobAliases, c.name) {
+		if c.name == prefix+last || prefix == "job " && jobAliases[c.name] != "" {
 			siblings = append(siblings, last)
 		}
 	}
@@ -176,7 +175,7 @@ func misplacedOption(option string) error {
 	}
 	return usagef("unknown option %s before a command", option).
 		withHint("options come after the command: yacron2 %s", example).
-		withHint("yacron2 -help lists the commands")
+		withHint("yacron2 help all lists the commands")
 }
 
 // unexpectedArgument returns the error for a surplus argument, which is often the name of a job.

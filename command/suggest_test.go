@@ -8,12 +8,12 @@ import (
 
 func TestSuggestions(t *testing.T) {
 	for line, want := range map[string]string{
-		"list":                         `did you mean "job list" or "chain list"?`,
-		"logs backup":                  `did you mean "job logs" or "monitor"?`,
+		"list":                         `did you mean "jobs" or "chain list"?`,
+		"log backup":                   `did you mean "logs" or "monitor"?`,
 		"unpause backup":               `did you mean "resume"?`,
 		"help kill":                    `did you mean "cancel"?`,
 		"trigger backup":               `did you mean "run" or "chain run"?`,
-		"jobs":                         `did you mean "job list"?`,
+		"ps":                           `did you mean "jobs"?`,
 		"node list":                    `did you mean "yacron2 members"?`,
 		"node remove b":                `did you mean "yacron2 cluster remove"?`,
 		"cluster status":               `did you mean "yacron2 status" or "yacron2 members"?`,

@@ -1,8 +1,6 @@
 package command
 
 import (
-	"bufio"
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -16,47 +14,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
 )
-
-// table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
-// if all its cells are empty.
-func table(w io.Writer, header []string, rows [][]string, optional ...string) {
-	hidden := make([]bool, len(header))
-	for i, name := range header {
-		hidden[i] = slices.Contains(optional, name) && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" })
-	}
-	var lines [][]string
-	for _, row := range append([][]string{header}, rows...) {
-		var cells []string
-		for i, cell := range row {
-			if !hidden[i] {
-				cells = append(cells, cmp.Or(plain(cell), "-"))
-			}
-		}
-		lines = append(lines, cells)
-	}
-	buffered := bufio.NewWriter(w)
-	columns := make(columnWidths, len(lines[0]))
-	columns.fit(lines)
-	columns.print(buffered, lines)
-	_ = buffered.Flush()
-}
-
-// printSection prints a blank line and a table, unless there are no rows.
-func (e *Env) printSection(header []string, rows [][]string) {
-	if len(rows) > 0 {
-		e.printf("\n")
-		table(e.Stdout, header, rows)
-	}
-}
-
-// printTable prints a table or, if there are no rows, the text none.
-func (e *Env) printTable(header []string, rows [][]string, none string) {
-	if len(rows) == 0 {
-		e.printf("%s\n", none)
-	} else {
-		table(e.Stdout, header, rows)
-	}
-}
 
 // pairs prints a name and a value per line, aligned.
 func pairs(w io.Writer, rows [][2]string) {
@@ -163,7 +120,7 @@ func instantText(i api.Instant) string {
 	if i.IsZero() {
 		return ""
 	}
-	return i.UTC().Format("2006-01-02 15:04:05Z")
+	return i.UTC().Format(instantLayout)
 }
 
 // spanText formats a range of firings, or a single one.

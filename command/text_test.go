@@ -12,7 +12,7 @@ import (
 
 func TestTable(t *testing.T) {
 	var b bytes.Buffer
-	table(&b, []string{"NAME", "WHAT"}, [][]string{{"nächtlich", "a\tb\nc"}, {"", "\x1b[1m"}, {"x", ""}})
+	new(testEnv(nil, &b, nil)).table([]string{"NAME", "WHAT"}, [][]string{{"nächtlich", "a\tb\nc"}, {"", "\x1b[1m"}, {"x", ""}})
 	want := "NAME       WHAT\nnächtlich  a b c\n-          \\x1b[1m\nx          -\n"
 	if b.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", b.String(), want)

@@ -91,7 +91,7 @@ func TestOnlyAFailedRoundHoldsUpSteps(t *testing.T) {
   - {name: upload, after: export, command: exit 0}
 `)
 	w.run("job run export").requireCode(t, exitOK)
-	assert.NotContains(t, w.await("status", "failing +export.*")[0], "holds up", "after a run outside of a round")
+	assert.NotContains(t, w.await("status", "failing +export\n.*")[0], "holds up", "after a run outside of a round")
 	w.run("chain run export").requireCode(t, exitOK)
 	w.await("status", "holds up upload")
 }

@@ -3,25 +3,20 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/shell"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 func whyCommand(c *command) action {
 	c.describe("Explain why a job did or did not run", "[options] JOB", `
-Says what became of a job's latest firing, and what would happen if the job were
-due now. It then lists the latest runs and missed firings of all nodes, and the
-firings that were skipped.
+Shows a job's latest result or its failure, with the last lines of a failed run's
+output, the last success, the next run and the command to run next. It then lists
+the other recent firings of all nodes.
 
 Only the job's owner knows why a firing is pending, so run this on that node too.
-For an old firing, -at finds the records from the 24 hours after it.
 
 Exit codes: 0 success, 1 unknown job, a date with several firings, or the request
 failed, 2 invalid usage.`)
@@ -37,270 +32,132 @@ failed, 2 invalid usage.`)
 		c.noteIgnoredNode(ctx)
 		why, err := c.scopedClient().Why(ctx, c.job, firing)
 		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, why.OnNode, len(why.Runs)+len(why.Missed)))
-		return c.show(&why, err, func() {
-			c.newPollNamer().renameWhy(ctx, &why)
-			facts := factsOf(withoutRanges(why, !firing.IsZero()), c.Now())
-			printAnswer(c.Env, &why, facts, firing, c.laterPeriods(ctx))
-			if *verbose {
-				printDecisions(c.Env, &why)
-			} else {
-				printFacts(c.Env, facts)
-			}
-		})
+		if err != nil || c.format == formatJSON {
+			return c.show(&why, err, nil)
+		}
+		x, err := c.fetchExplanation(ctx, &why, firing)
+		if err != nil {
+			return err
+		}
+		x.print(c.Env, *verbose)
+		return nil
 	})
 }
 
-// withoutRanges removes the decisions on several firings from the answer about one firing, if that firing has its own record.
-func withoutRanges(why api.Why, isOneFiring bool) *api.Why {
-	if isOneFiring && len(why.Runs)+len(why.Missed)+len(why.Running) > 0 {
-		why.Decisions = slices.DeleteFunc(slices.Clone(why.Decisions), func(d api.Decision) bool { return d.Count > 1 })
-	}
-	return &why
+// explanation is everything that why prints.
+type explanation struct {
+	*api.Why
+	job     api.Job
+	zone    jobZone
+	now     time.Time
+	firing  time.Time // zero unless the question is about one firing
+	isAlone bool      // the agent is not part of a cluster
+
+	// lead is the result that answers the question, or nil. others has the remaining results, oldest first.
+	lead   *api.FiringResult
+	others []api.FiringResult
+	// isUnmerged is set for an agent of version 0.12, which does not sort its records by firing.
+	isUnmerged bool
+
+	output      []string // the last lines of the lead's run, if that run has failed
+	lastSuccess string
+	planned     []api.PlannedPeriod
 }
 
-// fact is what became of a firing, of consecutive firings, or of a manual start.
-type fact struct {
-	at                    time.Time // when that was known
-	firings, result, node string
-	reason                string
+// fetchExplanation asks for the rest of the answer.
+func (c *command) fetchExplanation(ctx context.Context, why *api.Why, firing time.Time) (*explanation, error) {
+	firings, err := c.scopedClient().FiringResults(ctx, c.job, firing, firing)
+	x := &explanation{Why: why, firing: firing, isUnmerged: api.StatusOf(err) == http.StatusNotFound}
+	if err != nil && !x.isUnmerged {
+		return nil, err
+	}
+	if x.isUnmerged {
+		firings.Results = each(why.Runs, resultOfRun)
+	}
+	x.chooseLead(firings.Results)
+
+	x.now = c.Now()
+	x.job, _ = c.client.Job(ctx, c.job) // Without it, the answer lacks the zone and the next run.
+	x.zone = zoneFor(&x.job)
+	x.isAlone = c.asksSingleAgent(ctx)
+	x.planned = c.laterPeriods(ctx)
+	if run := x.failedRun(); run != nil {
+		x.output = c.lastLines(ctx, run.ID)
+	}
+	if firing.IsZero() && x.lead != nil && x.lead.Result != api.OutcomeSuccess {
+		x.lastSuccess = c.lastSuccessText(ctx, x)
+	}
+	c.newPollNamer().renameWhy(ctx, why)
+	return x, nil
 }
 
-// factsOf merges the runs, the missed firings and the decisions that left no such record, oldest first. Runs in
-// progress come last, unless their node does not answer.
-func factsOf(why *api.Why, now time.Time) (facts []fact) {
-	recorded := map[int64]bool{}
-	start := func(firing, started api.Instant, trigger string) string {
-		recorded[firing.Unix()] = true
-		if firing.IsZero() {
-			return join(" ", instantText(started), "("+trigger+")")
-		}
-		return instantText(firing)
+func resultOfRun(run api.Run) api.FiringResult {
+	return api.FiringResult{
+		First: run.Firing, Last: run.Firing, At: cmp.Or(run.Firing, run.StartedAt, run.FinishedAt), Count: 1,
+		Result: run.Outcome, Node: run.Node, Runs: []api.Run{run},
 	}
-	for _, r := range why.Runs {
-		result, reason := describeRun(why, r)
-		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), result, r.Node, reason})
-	}
-	ahead := func(f fact) bool { return f.at.Sub(now) > time.Minute }
-	for i := len(facts) - 2; i >= 0; i-- { // a run stays before its repair, even if its end was noticed later
-		if !ahead(facts[i]) && facts[i].at.After(facts[i+1].at) {
-			facts[i].at = facts[i+1].at
-		}
-	}
-	for _, m := range why.Missed {
-		recorded[m.Firing.Unix()] = true
-		facts = append(facts, fact{m.At.Time, firingsText(m.First, m.Firing, m.Count), "missed (" + m.Code + ")", "", m.Reason})
-	}
-	var running []fact
-	for _, r := range why.Running {
-		f := fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attemptText(r.Trigger, r.Attempt), r.Node,
-			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText) + prefixed("; ", why.Placements[r.ID])}
-		if r.Unreachable {
-			facts = append(facts, f)
-		} else {
-			running = append(running, f)
-		}
-	}
-	decided := func(d api.Decision) fact {
-		if d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner {
-			return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), "left to " + string(d.Owner), "", "its record has not arrived here"}
-		}
-		return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", cmp.Or(d.Node, why.Node), d.Reason}
-	}
-	for _, d := range why.Decisions { // the skips of other nodes count as records
-		if cmp.Or(d.Node, why.Node) != why.Node && !recorded[d.Firing.Unix()] {
-			facts, recorded[d.Firing.Unix()] = append(facts, decided(d)), true
-		}
-	}
-	for _, d := range why.Decisions {
-		for firing := range recorded { // of those that this node left to another, only the newest may lack its record
-			if d.Owner != "" && string(d.Owner) != why.Node && firing >= d.First.Unix() && firing < d.Firing.Unix() {
-				d.First, d.Count = d.Firing, 1
-			}
-		}
-		if !recorded[d.Firing.Unix()] || d.Firing.IsZero() && d.Outcome != "run" {
-			facts = append(facts, decided(d))
-		}
-	}
-	slices.SortStableFunc(facts, func(a, b fact) int { return a.at.Compare(b.at) })
-	if i := slices.IndexFunc(facts, ahead); i >= 0 && !slices.IsSortedFunc(why.Runs, func(a, b api.Run) int { return a.FinishedAt.Compare(b.FinishedAt.Time) }) {
-		facts = slices.Concat(facts[i:], facts[:i]) // the job has run again since the clock was set back
-	}
-	return append(facts, running...)
 }
 
-// describeRun returns the result and the reason of a fact. For a poll, it omits what a condition of the job already says.
-func describeRun(why *api.Why, r api.Run) (result, reason string) {
-	result = r.Outcome + attemptText(r.Trigger, r.Attempt)
-	if isPolling := isPoll(&r) || r.Trigger == triggerPoll; isPolling {
-		if strings.Contains(causeText(&r), count(r.Attempt, "attempt")) {
-			result = r.Outcome
-		}
-		isAboutRun := func(c api.Condition) bool { return c.RunID == r.ID }
-		if why.Health != nil && slices.ContainsFunc(why.Health.Conditions, isAboutRun) {
-			r.Cause, r.FailReason, r.PollUntil = "", "", api.Instant{}
-		}
-	}
-	return result, join("; ", explainedReasonText(&r), why.Placements[r.ID])
-}
-
-// attemptText follows the result of any attempt but the first.
-func attemptText(trigger string, attempt int) string {
-	return textIf(attempt > 1, fmt.Sprintf(" (%s %d)", cmp.Or(textIf(trigger == triggerPoll, triggerPoll), "attempt"), attempt))
-}
-
-// clusterCodes are the causes of skipped firings that yacron2 members explains.
-var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
-
-// printAnswer explains what happened to the firing at the given time, or to the latest firing if the time is zero.
-func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.PlannedPeriod) {
-	label, answer := "Latest", "the job has not run or been due yet"
-	if !why.RecordsFrom.IsZero() {
-		answer = lacksRecordsText(why.RecordsFrom)
-	}
-	if !at.IsZero() {
-		label, answer = "Firing", instantText(api.At(at))+": this node has no record of that firing: the job was not due, or the record has expired"
-	}
-	if owed := why.Owed; owed != nil && !at.Before(owed.First.Time) && !at.After(owed.Last.Time) {
-		answer = instantText(api.At(at)) + ": the job has not caught up to that time yet"
-	}
-	if start := at.Add(time.Duration(why.Delay) * time.Second); !at.After(e.Now()) && start.After(e.Now()) {
-		answer = instantText(api.At(at)) + ": splay delays this firing until " + instantText(api.At(start))
-	}
-	if len(facts) > 0 {
-		f := facts[len(facts)-1]
-		answer = f.firings + ": " + f.result + prefixed(" on ", f.node) + prefixed(": ", f.reason)
-	}
-	rows, hint := [][2]string{{label, answer}}, ""
-	if now := why.Now; now != nil {
-		rows = append(rows, [2]string{"If due now", dueNowText(why)})
-		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
-	}
-	hint = cmp.Or(hint, logsCommand(why))
-	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.DelayNode, why.Host, why.Node))})
-	rows = append(rows, standingRows(why.Standings, !at.IsZero())...)
-	rows = append(rows, conditionRows(why.Health, e.Now())...)
-	rows = append(rows, dismissalRows(why.Dismissals)...)
-	rows = append(rows, changeRows(why.FailsSince)...)
-	rows = append(rows, plannedRows(planned, why)...)
-	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
-	var newest *api.Run
-	if len(why.Runs) > 0 {
-		newest = &why.Runs[len(why.Runs)-1]
-	}
-	retry := pendingRetry(why.Retry, newest, e.Now())
-	polls := why.Health.Condition(api.ConditionWaiting) != nil || newest != nil && !newest.PollUntil.IsZero()
-	rows = append(rows, [2]string{retryLabel(polls), retryText(retry)}, [2]string{"Yet to run", owed},
-		[2]string{"Waiting", textIf(why.Owed == nil, why.Waiting)},
-		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + prefixed(" on ", why.OnNode) + ", as node " + why.Node + " sees it"})
-	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
-}
-
-// standingRows says whether the work of one firing is done, or else names the firings that stay undone without being a problem.
-func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
-	if isOneFiring {
-		return each(standings, func(s api.Standing) [2]string {
-			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
-			return [2]string{"Work", standingText(s.Standing) + prefixed(" on ", s.Node) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
-		})
-	}
-	var left api.Undone
-	for _, s := range standings {
-		if api.IsLeft(s.Standing) && !s.Problem {
-			left = api.Undone{First: cmp.Or(left.First, s.First), Last: s.Last, Count: left.Count + s.Count}
-		}
-	}
-	if left.Count == 0 {
-		return nil
-	}
-	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count) + prefixed(" on ", standings[0].Node)}}
-}
-
-func standingText(standing string) string { return strings.ReplaceAll(standing, "-", " ") }
-
-// logsCommand returns the command that prints the output of a failing job, or "" if the job is not failing.
-func logsCommand(why *api.Why) string {
-	failing := why.Health.Condition(api.ConditionFailing)
-	switch {
-	case failing == nil:
-		return ""
-	case why.OnNode == "" && failing.RunID != "":
-		return shell.Command("job logs", why.Name, "-run", failing.RunID)
-	case why.OnNode == "":
-		return shell.Command("job logs", why.Name, optionWords("-node", why.Host)...)
-	case len(why.Runs) == 0 || why.Runs[len(why.Runs)-1].Outcome == api.OutcomeSuccess: // It fails on other nodes.
-		return ""
-	}
-	return shell.Command("job logs", why.Name, "-run", why.Runs[len(why.Runs)-1].ID)
-}
-
-func lacksRecordsText(from api.Instant) string {
-	return "no run is known, but this node lacks the records from before " + instantText(from)
-}
-
-// changeRows returns rows that name the applied version since which a job has been failing. It returns no rows if the
-// change is nil.
-func changeRows(c *api.JobChange) [][2]string {
-	if c == nil {
-		return nil
-	}
-	what := fmt.Sprintf("the job has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
-	who := cmp.Or(c.Signer, prefixed("the key ", c.Key), "a signer")
-	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
-}
-
-// dueNowText says what the cluster would do with a firing that was due now. why.Now describes only this node's decision.
-func dueNowText(why *api.Why) string {
-	now, health := why.Now, why.Health
-	leftToOwner := now.Code == election.CodeNotLeader || now.Code == election.CodeNotOwner
-	onlyHere := leftToOwner || now.Code == election.CodeExcluded || now.Code == scheduler.CodePaused || now.Code == scheduler.CodeDisabled
-	switch {
-	case health.Condition(api.ConditionStopped) != nil && len(health.RunsOn) == 0:
-		return "does not run (stopped)"
-	case health.Condition(api.ConditionPaused) != nil:
-		return "does not run (paused)"
-	case why.OnNode != "" && health != nil && (why.OnNode != why.Node || now.Action == "run"):
-		if !slices.Contains(health.RunsOn, why.OnNode) {
-			return "does not run on " + why.OnNode
-		}
-		return "runs on " + why.OnNode
-	case health != nil && len(health.RunsOn) > 0 && (onlyHere || now.Action == "run"):
-		return "runs on " + namesText(health.RunsOn, manyMembers) + " (" + now.Reason + ")"
-	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
-		return "runs on " + string(now.Owner)
-	}
-	return fmt.Sprintf("%s (%s): %s", now.Action, now.Code, now.Reason)
-}
-
-// shownFacts keeps the output within a screen of 24 lines, also if some of them wrap.
-const shownFacts = 8
-
-func printFacts(e Env, facts []fact) {
-	if len(facts) < 2 { // the answer has it
+// chooseLead takes the result for which the job is failing, or else the latest result.
+func (x *explanation) chooseLead(results []api.FiringResult) {
+	if len(results) == 0 {
 		return
 	}
-	omitted := max(0, len(facts)-shownFacts)
-	e.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, each(facts[omitted:], func(f fact) []string {
-		return []string{f.firings, f.result, f.node, f.reason}
-	}))
-	if omitted > 0 {
-		e.printf("\n-verbose lists %d more.\n", omitted)
+	failing := cmp.Or(x.Health.Condition(api.ConditionFailing), new(api.Condition))
+	isFailure := func(run api.Run) bool { return failing.RunID != "" && run.ID == failing.RunID }
+	i := slices.IndexFunc(results, func(r api.FiringResult) bool { return slices.ContainsFunc(r.Runs, isFailure) })
+	if i < 0 {
+		i = len(results) - 1
+	}
+	x.lead = new(results[i])
+	x.others = slices.Delete(results, i, i+1)
+
+	if k := slices.IndexFunc(x.lead.Runs, isFailure); k >= 0 { // A retry or a trial may have followed.
+		failure := x.lead.Runs[k]
+		x.lead.Result, x.lead.Node, x.lead.Runs, x.lead.Running = failure.Outcome, failure.Node, x.lead.Runs[:k+1], nil
 	}
 }
 
-// printDecisions lists everything in the answer.
-func printDecisions(e Env, why *api.Why) {
-	if len(why.Running) > 0 {
-		e.printf("\n")
-		pairs(e.Stdout, each(why.Running, runningRow))
+// endedRun returns the run whose outcome is the result, or nil. r may be nil.
+func endedRun(r *api.FiringResult) *api.Run {
+	if r == nil || len(r.Runs) == 0 || r.Runs[len(r.Runs)-1].Outcome != r.Result {
+		return nil
 	}
-	e.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, each(why.Decisions, func(d api.Decision) []string {
-		return []string{firingsText(d.First, d.Firing, int64(d.Count)), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
-	}))
-	printMissed(e, why.Missed)
-	printRuns(e, why.Runs)
+	return &r.Runs[len(r.Runs)-1]
 }
 
-// firingsText formats a single firing, or a range of n firings.
-func firingsText(first, last api.Instant, n int64) string {
-	return cmp.Or(spanText(first, last), "at start") + textIf(n > 1, fmt.Sprintf(" (%d)", n))
+// failedRun returns the lead's run if that run has failed or was lost, and otherwise nil.
+func (x *explanation) failedRun() *api.Run {
+	if run := endedRun(x.lead); run != nil && (run.Outcome == api.OutcomeFailure || run.Outcome == api.OutcomeLost) {
+		return run
+	}
+	return nil
+}
+
+// outputTimeout limits the wait for a node that has the output of a run and does not answer.
+const outputTimeout = 5 * time.Second
+
+// lastLines returns the end of a run's output, or nothing if it is not available.
+func (c *command) lastLines(ctx context.Context, run string) []string {
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	output, _ := c.client.Output(ctx, c.job, run) // The record still has the line that explains the failure.
+	return each(output.Lines, func(line api.LogLine) string { return line.Line })
+}
+
+// lastSuccessText says when the job last succeeded. If each host has its own firings, only the host of the lead counts.
+func (c *command) lastSuccessText(ctx context.Context, x *explanation) string {
+	q := api.RunQuery{Job: c.job, Status: []string{api.OutcomeSuccess}, Limit: 1}
+	if !x.isAlone && (x.Host != "" || runsOnEachNode(&x.job)) {
+		q.Node = x.lead.Node
+	}
+	successes, err := recordsOf(ctx, c.client, q, 1)
+	switch {
+	case err != nil:
+		return ""
+	case len(successes) == 0 || successes[0].Run == nil:
+		return "none recorded" + prefixed(" on ", q.Node)
+	}
+	run := successes[0].Run
+	return instantText(run.FinishedAt) + " (" + ago(run.FinishedAt.Time, x.now) + ")" + x.on(run.Node)
 }

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -47,93 +45,91 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 		address := serve(t, map[string]any{"/jobs/backup/why": api.Why{Name: "backup", Node: "yacron-a", Now: &test.now}})
 		r := run(t, nil, "why", "-address", address, "backup")
 		r.expect(t, exitOK, []string{test.now.Reason}, nil)
-		if next := strings.Contains(r.out, "Ask next    yacron2 members"); next != test.next {
+		if next := strings.Contains(r.out, ": yacron2 members\n"); next != test.next {
 			t.Errorf("%s, %s: members is named: %v", test.now.Action, test.now.Code, next)
 		}
 	}
 }
 
-func TestWhy(t *testing.T) {
-	var asked string
-	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/planned" {
-			_, _ = io.WriteString(w, "[]")
-			return
-		}
-		asked = r.URL.RequestURI()
-		answer := someReasons()
-		if r.URL.Query().Has("at") {
-			answer = api.Why{Name: "backup", Node: "yacron-a"}
-		}
-		data, err := api.Marshal(answer)
-		if err != nil {
-			t.Error(err)
-		}
-		_, _ = w.Write(data)
-	}))
-	t.Cleanup(server.Close)
-	env := map[string]string{envAddress: server.URL}
+// serveWhy answers like a member of a cluster.
+func serveWhy(t *testing.T, why api.Why, results ...api.FiringResult) map[string]string {
+	t.Helper()
+	return map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster": threeNodes(), "/jobs/backup/why": why, "/jobs/backup/firings": api.FiringResults{Results: results},
+	})}
+}
 
-	r := run(t, env, "why", "backup")
-	r.expect(t, exitOK, []string{"If due now  runs on yacron-b\n"}, nil)
-	golden(t, "job/why.txt", r.out)
-	golden(t, "job/why-verbose.txt", run(t, env, "why", "backup", "-verbose").out)
-	if asked != "/jobs/backup/why?scope=cluster" {
-		t.Errorf("asked for %s", asked)
+func TestWhyIsTheFinalAnswer(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, `
+  - name: backup
+    schedule: "43 7 * * *"
+    timezone: Asia/Tokyo
+    command: 'test -e DIR/broken || exit 0; seq 12 >&2; echo error at 2026-01-01 00:00:00Z >&2; exit 1'`)
+	w.run("run backup -wait -at 2026-02-09").requireCode(t, exitOK)
+	w.touch("broken")
+	for _, day := range []string{"10", "11", "12"} {
+		w.run("run backup -wait -at 2026-02-"+day).requireCode(t, 1)
 	}
-
-	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01T12:00:00+01:00", "2026-03-01 11:00:00Z"} {
-		r = run(t, env, "why", "backup", "-at", instant)
-		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z: this node has no record of that firing"}, nil)
-		if asked != "/jobs/backup/why?at=2026-03-01T11%3A00%3A00Z&scope=cluster" {
-			t.Errorf("asked for %s", asked)
-		}
+	answer := w.await("why backup", `(?s)^.*3 firings undone.*$`)[0]
+	for pattern, replacement := range map[string]string{`[0-9a-f]{32}`: "ID", `(Last success|Next run)( +).*\+09:00.*`: "$1${2}TIME"} {
+		answer = regexp.MustCompile(pattern).ReplaceAllString(answer, replacement)
 	}
+	golden(t, "job/why-failing.txt", answer)
 
-	r = run(t, env, "why", "backup", "-format=json")
-	r.expect(t, exitOK, []string{"{"}, nil)
+	w.run("status").expect(t, exitFailed, []string{
+		"Some jobs have problems.\n\nJobs  1 job, 1 failing\n",
+		"failing  backup\n  now: exited with code 1; 3 firings undone since 2026-02-10 07:43:00+09:00\n  error at 2026-01-01 00:00:00Z\n",
+	}, nil)
+	run(t, w.env, "why", "backup", "-at", "2026-02-11 07:43:00+09:00").
+		expect(t, exitOK, []string{"backup failed", "yacron2 repair backup -from 2026-02-10T22:43:00Z -to 2026-02-10T22:43:00Z\n"}, nil)
+}
+
+func TestWhyPrintsTheRecordsOfAnOlderAgentUnmerged(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, map[string]any{"/jobs/backup/why": someReasons()})}
+	golden(t, "job/why-verbose.txt", run(t, env, "why", "backup").out)
+
 	var back api.Why
-	r.decode(t, &back)
+	run(t, env, "why", "backup", "-format=json").decode(t, &back)
 	assert.Len(t, back.Decisions, 3, "decisions")
 	assert.EqualValues(t, "yacron-b", back.Now.Owner, "current owner")
 }
 
-// On a follower, the answer is the run on the leader, and not that this node skipped the firing.
-func TestWhyFitsAScreen(t *testing.T) {
-	why := someReasons()
-	for i := range 50 {
-		at := api.At(noon.Add(time.Duration(i) * time.Minute))
-		why.Decisions = append(why.Decisions, api.Decision{First: at, Firing: at, Count: 1, At: api.At(at.Add(time.Second)), Outcome: "skipped", Code: "not-leader"})
-		why.Runs = append(why.Runs, api.Run{Outcome: api.OutcomeFailure, Firing: at, FinishedAt: at, Node: "yacron-b", Attempt: 2, Cause: "timed out after 10 m"})
+func TestWhyAcceptsTheTimesThatCommandsPrint(t *testing.T) {
+	env := serveWhy(t, api.Why{Name: "backup"})
+	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01 12:00:00+01:00", "2026-03-01 11:00:00Z"} {
+		run(t, env, "why", "backup", "-at", instant).expect(t, exitOK, []string{"this node has no record of a firing at 2026-03-01 11:00:00Z"}, nil)
 	}
-	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
-	const answer = "Latest      2026-03-01 12:49:00Z: failure (attempt 2) on yacron-b: timed out after 10 m\n"
-	assert.True(t, strings.HasPrefix(r.out, answer), "the output should begin with %q:\n%s", answer, r.out)
-	assert.LessOrEqual(t, strings.Count(r.out, "\n"), 20, "lines in:\n%s", r.out)
-	assert.Regexp(t, `-verbose lists 46 more\.\n$`, r.out, "last line")
+}
+
+func TestWhyFoldsEqualRows(t *testing.T) {
+	var results []api.FiringResult
+	for i := range 50 {
+		run := api.Run{Outcome: api.OutcomeSuccess, Firing: api.At(noon.Add(time.Duration(i-60) * time.Minute)), Node: "yacron-b"}
+		if i >= 40 || i < 10 && i%2 == 0 {
+			run.Outcome, run.Attempt, run.Cause = api.OutcomeFailure, 2, "timed out after 10 m"
+		}
+		run.FinishedAt = run.Firing
+		results = append(results, resultOfRun(run))
+	}
+	golden(t, "job/why.txt", run(t, serveWhy(t, someReasons(), results...), "why", "backup").out)
+}
+
+func TestWhyLeadsWithTheHostThatFails(t *testing.T) {
+	failure := api.Run{ID: "f", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Cause: "timed out"}
+	success := api.Run{ID: "s", Outcome: api.OutcomeSuccess, Firing: api.At(noon), Node: "c"}
+	failing := api.Condition{Kind: api.ConditionFailing, RunID: "f", Node: "b", Detail: "on b: timed out; also on d"}
+	why := api.Why{Name: "backup", Health: &api.JobHealth{Conditions: []api.Condition{failing}}}
+	r := run(t, serveWhy(t, why, resultOfRun(failure), resultOfRun(success)), "why", "backup")
+	r.expect(t, exitOK, []string{"backup failed on b: timed out\n", "Failing  also on d\n", "success  c\n"}, nil)
 }
 
 func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
-	why := api.Why{
-		Runs:       []api.Run{{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"}},
-		Running:    []api.RunningRun{{ID: "running", Firing: api.At(noon), StartedAt: api.At(noon), Node: "c", Attempt: 3}},
-		Placements: map[string]string{"ended": "moved from a", "running": "moved from b"},
-	}
-	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
+	ended := resultOfRun(api.Run{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"})
+	running := api.FiringResult{Result: api.RecordRunning, Node: "c", Running: []api.RunningRun{{ID: "running", StartedAt: api.At(noon)}}}
+	why := api.Why{Placements: map[string]string{"ended": "moved from a", "running": "moved from b"}}
+	r := run(t, serveWhy(t, why, ended, running), "why", "backup")
 	r.expect(t, exitOK, []string{"timed out; moved from a", "on c: since 2026-03-01 12:00:00Z; moved from b"}, nil)
-}
-
-// A follower has one decision for all firings that it has left to the leader.
-func TestWhyOnAFollower(t *testing.T) {
-	why := someReasons()
-	left := why.Decisions[2]
-	why.Runs[0].Firing, why.Runs[0].Node, why.Decisions = left.First, "yacron-b", why.Decisions[2:]
-	ask := func() result {
-		return run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
-	}
-	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: left to yacron-b"}, nil)
-	why.Decisions = append(why.Decisions, api.Decision{First: left.Firing, Firing: left.Firing, Count: 1, At: left.Firing, Outcome: "skipped", Code: "paused", Node: "yacron-b"})
-	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (paused) on yacron-b"}, nil)
 }
 
 func TestFormerNameLeadsToThePresentName(t *testing.T) {
@@ -154,17 +150,8 @@ func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
 	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"the job has not run or been due yet\n"}, nil)
 	run(t, nil, "why", "feeed", "-address", address).
-		expect(t, exitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 job list"})
+		expect(t, exitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 jobs"})
 	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"a job name is required"})
 	run(t, nil, "why", "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
 	run(t, nil, "why", "a", "-at=now").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
-}
-
-func TestWhyAfterAFastClock(t *testing.T) {
-	ahead, later := api.At(noon.AddDate(100, 0, 0)), api.At(noon.Add(-time.Hour))
-	why := api.Why{Name: "backup", Runs: []api.Run{
-		{Outcome: api.OutcomeSuccess, Firing: ahead, FinishedAt: ahead}, {Outcome: api.OutcomeFailure, Firing: later, FinishedAt: later},
-	}}
-	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
-	r.expect(t, exitOK, []string{"Latest  2026-03-01 11:00:00Z: failure"}, nil)
 }

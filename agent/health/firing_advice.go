@@ -11,7 +11,9 @@ import (
 func (v Verdict) AdviceFor(e *ledger.Entry, firings history.Span, node string) api.Condition {
 	var w Work
 	w.add(e, true)
-	w.Open.Span, w.Firing = firings, firings.Last
+	w.Open.Span = firings
+	w.Firing = firings.Last
+	w.Unscheduled = firings.First
 	w.IsBackfill = true // The period of a repair must have an end.
 
 	f := condition{needsFix: true, Condition: api.Condition{Node: node, Advice: afterFix}}

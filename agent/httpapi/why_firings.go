@@ -48,7 +48,8 @@ func (h *jobRoutes) firings(w response, r *http.Request, job scheduler.JobStatus
 	if err != nil {
 		return err
 	}
-	answer.Results = slices.DeleteFunc(h.catalog.FiringResults(r.Context(), &job, &why, period.from), func(f api.FiringResult) bool {
+	results := h.catalog.FiringResults(r.Context(), &job, &why, history.Span{First: period.from, Last: period.to})
+	answer.Results = slices.DeleteFunc(results, func(f api.FiringResult) bool {
 		return !period.overlaps(cmp.Or(f.First, f.At).Time, f.At.Time)
 	})
 	return w.json(answer)

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -13,9 +14,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// FiringResults merges the records in why, and adds the standing and the remedy of each firing. It reads the archive back to
-// the time from, unless that time is zero.
-func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus, why *api.Why, from time.Time) []api.FiringResult {
+// FiringResults merges the records in why, and adds the standing and the remedy of each firing. It reads the archive for a
+// period, unless the period is zero.
+func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus, why *api.Why, period history.Span) []api.FiringResult {
 	s := in.clusterSnapshot(ctx)
 	results := mergeRecords(why, s.perHost(job.Job) && !s.runs.alone, s.now)
 	verdict := sync.OnceValue(func() health.Verdict { return s.evaluateJob(new(s.briefJob(*job)), job) })
@@ -27,7 +28,7 @@ func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus
 		}
 		src := s.sourceOn(job, r.Node)
 		if ledgers[src.host] == nil {
-			ledgers[src.host] = s.jobLedgerOf(src, job.Job.Name, from)
+			ledgers[src.host] = s.jobLedgerOf(src, job.Job.Name, period)
 		}
 		span := history.Span{First: r.First.Time, Last: r.Last.Time}
 		e := ledgers[src.host].entryFor(span)
@@ -53,17 +54,30 @@ type jobLedger struct {
 	completeFrom time.Time
 }
 
-// jobLedgerOf is like roundAt, for all firings since a time. If that time is zero, it reads only the recent records.
-func (s *snapshot) jobLedgerOf(src chainSource, job string, from time.Time) *jobLedger {
+// jobLedgerOf is like roundAt, for the firings of a period. If the period is zero, it reads only the recent records.
+func (s *snapshot) jobLedgerOf(src chainSource, job string, period history.Span) *jobLedger {
 	l := &jobLedger{job: job, current: s.ledgerOf(src).entriesOf(job), completeFrom: s.horizonOf(src)}
 	c := s.recentChain(src, l.completeFrom)
-	if !from.IsZero() && from.Before(l.completeFrom) {
-		if readFrom, ok := s.addArchived(src, c, func() time.Time { return from }); ok {
-			l.completeFrom = readFrom
+	c.Period = period
+	if !period.First.IsZero() && period.First.Before(l.completeFrom) {
+		if from, err := s.loadPeriod(src, c); err == nil { // Otherwise the older firings get no standing.
+			l.completeFrom = from
 		}
 	}
 	l.all = ledger.Read(c)
 	return l
+}
+
+// loadPeriod adds the archived records of a chain's period. It returns the time from which the chain has all of them.
+func (s *snapshot) loadPeriod(src chainSource, c *ledger.Chain) (time.Time, error) {
+	records, err := s.storedLoader(src, c)
+	if err != nil {
+		return time.Time{}, err
+	}
+	if err := records.limitTo(history.Span{First: c.Period.First, Last: cmp.Or(c.Period.Last, s.now)}); err != nil {
+		return time.Time{}, err
+	}
+	return records.load(src, c, func() time.Time { return c.Period.First })
 }
 
 // entryFor returns the entry of some firings, or nil if it is not known. Of several entries, it prefers one that is not done.

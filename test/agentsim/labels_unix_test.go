@@ -28,6 +28,6 @@ func TestPauseAndSilenceByLabelReachAllNodes(t *testing.T) {
 
 		f.setOnlyJob(object{"schedule": notDue, "command": failsSoon, "labels": object{"team": "data"}})
 		f.expectTitles(time.Minute, "Job j failed")
-		term.expect(f.victim, "why j", 0, "If due now  runs on")
+		term.expect(f.victim, "why j", 0, "If due now", "  runs on ")
 	})
 }

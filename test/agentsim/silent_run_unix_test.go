@@ -55,7 +55,7 @@ func (f *fleet) giveUpSilentRun(term *terminal) {
 
 	result := term.run(f.spare, "yacron2 cancel -lost j")
 	require.Equal(f.t, "Gave up the run of j on a.\n", result.output)
-	assert.Contains(f.t, term.run(f.spare, "yacron2 why j").output, "If due now  runs on", "why after the run was given up")
+	assert.Regexp(f.t, "If due now +runs on", term.run(f.spare, "yacron2 why j").output, "why after the run was given up")
 	sleep(time.Minute)
 	require.Len(f.t, f.processesOf("j"), 2, "runs after the first was given up")
 	isLost := func(r api.Run) bool { return r.ID == first.id && r.Outcome == api.OutcomeLost }

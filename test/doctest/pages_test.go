@@ -35,7 +35,7 @@ func TestPipelineOnThreeNodes(t *testing.T) {
 	replaceText(file, "/var/tmp", inbox)
 	replaceText(file, "    after: await-orders\n", "    after: await-orders\n    nodes: [yacron-c]\n")
 	m.follow(workstation, file[0], block{text: "yacron2 apply -key deploy-key -auto-approve jobs; yacron2 chain run await-orders"})
-	m.follow(workstation, block{text: "yacron2 status", prints: regexp.MustCompile(`(?s)All is well.*waiting +await-orders +not ready`)})
+	m.follow(workstation, block{text: "yacron2 status", prints: regexp.MustCompile(`(?s)All is well.*waiting +await-orders\n +not ready`)})
 
 	round, err := m.client(nodes[0]).Chain(t.Context(), "await-orders", time.Time{})
 	testutil.Must(t, err)

@@ -28,7 +28,7 @@ func TestJobsOfSingleHosts(t *testing.T) {
 	}
 	testcluster.Eventually(t, "the alarm", prints(b, "overdue backup on c beyond its maxConsecutiveFailures", "status"))
 	mustPrint(t, b, "1 failing", "status")
-	mustPrint(t, a, "failure on c", "why", "backup", "-node", "c")
+	mustPrint(t, a, "backup failed on c", "why", "backup", "-node", "c")
 	mustPrint(t, a, "on-b", "job", "logs", "backup", "-node", "b")
 
 	mustPrint(t, a, "Started nap on b", "job", "run", "nap")

@@ -35,7 +35,7 @@ func TestQueriesSelectOneNode(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, []string{node}, nodesOf(why.Runs), "nodes in why")
 	}
-	mustPrint(t, asked, "runs on yacron-b Job", "why", "each", "-node", "yacron-b")
+	mustPrint(t, asked, "runs on yacron-b Asked", "why", "each", "-node", "yacron-b")
 	mustPrint(t, asked, "each on yacron-b: 1 run", "job", "history", "each", "-node", "yacron-b")
 	mustPrint(t, asked, `no node has the name "yacron-x"`, "why", "each", "-node", "yacron-x")
 

@@ -53,7 +53,7 @@ func commandsPage() (string, error) {
 
 // commandHelps returns the help of each command, in the order of the overview.
 func commandHelps() ([]commandHelp, error) {
-	overview, err := help()
+	overview, err := help("all")
 	if err != nil {
 		return nil, err
 	}

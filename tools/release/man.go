@@ -18,7 +18,7 @@ var (
 
 // manual asks the program for its help texts and returns them as a compressed page for man.
 func manual(program, version string, date time.Time) ([]byte, error) {
-	overview, err := output(nil, program, "-help")
+	overview, err := output(nil, program, "help", "all")
 	if err != nil {
 		return nil, err
 	}

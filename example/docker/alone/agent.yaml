@@ -10,8 +10,8 @@
 #
 # Things to try, from another terminal:
 #
-#     docker exec yacron2 yacron2 job list
-#     docker exec yacron2 yacron2 job logs -f greet
+#     docker exec yacron2 yacron2 jobs
+#     docker exec yacron2 yacron2 logs -f greet
 #     docker stop yacron2    # waits for running jobs
 
 # A permanent port for the dashboard, which the image's health check also uses.

@@ -15,7 +15,7 @@
 # History, pauses and the states of jobs are stored here and survive restarts.
 dataDir: /var/lib/yacron2
 
-# The API for commands such as "yacron2 job list". Only root and its group can open the socket.
+# The API for commands such as "yacron2 jobs". Only root and its group can open the socket.
 # "yacron2 dashboard" opens the dashboard through it. For a permanent address, create a token and add a port:
 #
 #     (umask 077; od -An -N16 -tx1 /dev/urandom | tr -d ' ' >/etc/yacron2.token)

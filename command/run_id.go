@@ -1,0 +1,64 @@
+package command
+
+import (
+	"context"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// shortIDLength is the number of digits in a short run ID. They are the last digits, because the first ones encode the time.
+const shortIDLength = 8
+
+// wholeRunID expands a short ID of a run of the job in the arguments. It returns any other text unchanged, and also a short
+// ID that matches no run, so that the next request reports it.
+func (c *command) wholeRunID(ctx context.Context, id string) (string, error) {
+	if len(id) != shortIDLength {
+		return id, nil
+	}
+	matches, err := c.runIDsEndingIn(ctx, id)
+	switch {
+	case err != nil:
+		return "", err
+	case len(matches) == 0:
+		return id, nil
+	case len(matches) > 1:
+		return "", failf("several runs of %s have an ID that ends in %s", c.job, id).withHint("give a whole ID: %s", namesText(matches, listedHosts))
+	}
+	return matches[0], nil
+}
+
+// runIDsEndingIn searches all runs of the job. It begins with the runs in progress, so that it also finds a run that ends
+// meanwhile.
+func (c *command) runIDsEndingIn(ctx context.Context, suffix string) (matches []string, err error) {
+	consider := func(id string) {
+		if strings.HasSuffix(id, suffix) {
+			matches = append(matches, id)
+		}
+	}
+	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job, Brief: true})
+	if err != nil {
+		return nil, err
+	}
+	for _, job := range jobs {
+		for _, run := range job.RunningOn {
+			consider(run.ID)
+		}
+	}
+	for page, err := range c.client.RunPages(ctx, api.RunQuery{Job: c.job, Limit: runsPerPage}) {
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range page.Runs {
+			if r.Run != nil && !isOfOtherJob(r, c.job) {
+				consider(r.Run.ID)
+			}
+		}
+	}
+	return lists.Distinct(matches), nil
+}
+
+// isOfOtherJob reports whether a record is in the response only because the agent treats a name that contains * as a pattern.
+func isOfOtherJob(r api.RunRecord, job string) bool { return r.Job != job && jobset.Match(job, r.Job) }

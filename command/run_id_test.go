@@ -1,0 +1,27 @@
+package command
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestLogsAcceptsAShortRunID(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, `
+  - {name: j, schedule: manual, command: echo $YACRON2_RUN_ID}`)
+	first := strings.TrimSpace(w.run("run j -wait").out)
+	w.run("run j -wait").requireCode(t, exitOK)
+	w.run("logs j -run "+first[24:]).expect(t, exitOK, []string{first + "\n"}, nil)
+	w.run("logs j -run 0000000z").expect(t, exitFailed, nil, []string{`j has no run "0000000z"`})
+}
+
+func TestAmbiguousShortRunIDIsRefused(t *testing.T) {
+	ended, running := strings.Repeat("a", 24)+"12345678", strings.Repeat("b", 24)+"12345678"
+	address := serve(t, map[string]any{
+		"/jobs": []api.Job{{Name: "j", RunningOn: []api.RunningRun{{ID: running}}}},
+		"/runs": api.RunPage{Runs: []api.RunRecord{{Job: "j", Run: &api.Run{ID: ended}}}},
+	})
+	run(t, nil, "logs", "j", "-run", "12345678", "-address", address).expect(t, exitFailed, nil, []string{"several runs of j", ended, running})
+}

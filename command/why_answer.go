@@ -1,0 +1,239 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/shell"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// shownLines is how many lines of a failed run's output why prints.
+const shownLines = 10
+
+func (x *explanation) print(e Env, isVerbose bool) {
+	e.printf("%s\n", x.headline(e.style()))
+	if len(x.output) > shownLines {
+		logs := shell.Command("logs", x.Name, "-run", e.style().runID(x.failedRun().ID))
+		e.printf("%s… For all lines: %s\n", causeIndent, plain(logs))
+	}
+	for _, line := range lastOf(x.output, shownLines) {
+		e.printf("%s%s\n", causeIndent, escapeControls(line))
+	}
+	if rows := slices.DeleteFunc(x.rows(), func(row [2]string) bool { return row[1] == "" }); len(rows) > 0 {
+		e.printf("\n")
+		pairs(e.Stdout, rows)
+	}
+	if isVerbose || x.isUnmerged {
+		x.printRecords(e)
+	} else {
+		x.printOthers(e)
+	}
+	if next := x.nextCommand(); next != "" {
+		e.printf("\n%s\n", plain(next))
+	}
+}
+
+// on names a node, unless the agent is alone.
+func (x *explanation) on(node string) string { return textIf(!x.isAlone, prefixed(" on ", node)) }
+
+// resultVerbs follow the name of the job. The other results follow "was".
+var resultVerbs = map[string]string{
+	api.OutcomeSuccess: "succeeded", api.OutcomeFailure: "failed", api.OutcomeNotYet: "is polling",
+	api.RecordRunning: "is running", "pending": "is pending", api.ResultNoRecord: "has no record yet",
+}
+
+// headline says in one sentence what has happened.
+func (x *explanation) headline(s style) string {
+	r := x.lead
+	if r == nil {
+		return plain(x.Name + ": " + x.zone.convert(x.absenceText()))
+	}
+	verb := s.paint(stateColours[r.Result], plain(cmp.Or(resultVerbs[r.Result], "was "+r.Result)))
+	return plain(x.Name) + " " + verb + plain(x.on(r.Node)+codeRemark(r)+prefixed(": ", x.reasonOf(r)))
+}
+
+func codeRemark(r *api.FiringResult) string { return textIf(r.Code != "", " ("+r.Code+")") }
+
+// absenceText explains why there is no result.
+func (x *explanation) absenceText() string {
+	at, start := x.firing, x.firing.Add(time.Duration(x.Delay)*time.Second)
+	firing := instantText(api.At(at))
+	switch {
+	case x.isUnmerged && len(x.Decisions)+len(x.Missed)+len(x.Running) > 0:
+		return "no run has ended"
+	case at.IsZero() && !x.RecordsFrom.IsZero():
+		return lacksRecordsText(x.RecordsFrom)
+	case at.IsZero():
+		return "the job has not run or been due yet"
+	case !at.After(x.now) && start.After(x.now):
+		return "splay delays the firing of " + firing + " until " + instantText(api.At(start))
+	case x.Owed != nil && !at.Before(x.Owed.First.Time) && !at.After(x.Owed.Last.Time):
+		return "the job has not caught up to " + firing + " yet"
+	}
+	return "this node has no record of a firing at " + firing + ": the job was not due, or the record has expired"
+}
+
+// rows returns the labels and values below the headline. A row without a value is not printed.
+func (x *explanation) rows() [][2]string {
+	rows := slices.Concat(
+		[][2]string{x.firingRow()},
+		standingRows(x.Standings, !x.firing.IsZero()),
+		dismissalRows(x.Dismissals),
+		[][2]string{{"Last success", x.lastSuccess}},
+		changeRows(x.FailsSince),
+		x.futureRows(),
+		plannedRows(x.planned, x.Why),
+		[][2]string{{"Asked", textIf(!x.isAlone, x.Node)}},
+	)
+	for i := range rows {
+		rows[i][1] = x.zone.convert(rows[i][1])
+	}
+	return slices.Insert(rows, 1, x.conditionRows()...)
+}
+
+// firingRow says which firing or start the headline is about.
+func (x *explanation) firingRow() [2]string {
+	r := x.lead
+	if r == nil {
+		return [2]string{}
+	}
+	label := "Firing" + textIf(r.Count > 1, "s")
+	if r.Last.IsZero() {
+		label = "Start"
+	}
+	text := timesOf(r)
+	if n := attemptOf(r); n > 1 && r.Result != api.OutcomeNotYet {
+		text += ", " + count(n, x.attemptNoun())
+	}
+	if run := endedRun(r); run != nil && run.Outcome != api.OutcomeLost { // The end of a lost run is not known.
+		text += ", ended " + ago(run.FinishedAt.Time, x.now)
+	}
+	return [2]string{label, text}
+}
+
+// conditionRows returns the conditions of the job, without what the headline and the output already say.
+func (x *explanation) conditionRows() (rows [][2]string) {
+	failed := cmp.Or(x.failedRun(), new(api.Run))
+	isErrorLine := func(line string) bool { return strings.Contains(line, strings.TrimSuffix(failed.ErrorLine, "…")) }
+	if !slices.ContainsFunc(lastOf(x.output, shownLines), isErrorLine) {
+		rows = append(rows, [2]string{"Error", failed.ErrorLine})
+	}
+	health := cmp.Or(x.Health, new(api.JobHealth))
+	for _, c := range health.Conditions {
+		isLead := c.Kind == api.ConditionFailing && failed.ID != "" && c.RunID == failed.ID
+		if rest, isRepeated := strings.CutPrefix(c.Detail, textIf(c.Node != "", "on "+c.Node+": ")+causeText(failed)); isLead && isRepeated {
+			c.Detail, c.At, c.ErrorLine = strings.TrimPrefix(rest, "; "), api.Instant{}, ""
+		}
+		text := x.zone.convert(conditionText(c, x.now, x.isAlone))
+		text = strings.TrimSpace(text + textIf(c.Silenced, silencedMark))
+		rows = append(rows, [2]string{conditionLabels[c.Kind], withErrorLine(text, c.ErrorLine)})
+	}
+	for _, w := range health.Withheld {
+		rows = append(rows, [2]string{"Not on", withheldText(w)})
+	}
+	return rows
+}
+
+// futureRows say what the job does next.
+func (x *explanation) futureRows() [][2]string {
+	var newest *api.Run
+	if len(x.Runs) > 0 {
+		newest = &x.Runs[len(x.Runs)-1]
+	}
+	polls := x.Health.Condition(api.ConditionWaiting) != nil || newest != nil && !newest.PollUntil.IsZero()
+	rows := [][2]string{
+		{retryLabel(polls), retryText(pendingRetry(x.Retry, newest, x.now))},
+		{"Yet to run", textIf(x.Health.Condition(api.ConditionApproval) == nil, owedText(x.Owed))},
+		{"Waiting", textIf(x.Owed == nil, x.Waiting)},
+	}
+	if next := nextStart(&x.job, x.now); !next.IsZero() && x.firing.IsZero() {
+		rows = append(rows, [2]string{"Next run", instantText(next) + " (" + strings.TrimPrefix(dueText(next.Sub(x.now).Seconds()), "due ") + ")"})
+	}
+	rows = append(rows, [2]string{"Splay", delayText(x.Delay, cmp.Or(x.DelayNode, x.Host, x.Node))})
+	if x.Now != nil && (!x.isAlone || x.Now.Action != "run") {
+		rows = append(rows, [2]string{"If due now", dueNowText(x.Why)})
+	}
+	return rows
+}
+
+// clusterCodes are the causes of skipped firings that yacron2 members explains.
+var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
+
+// nextCommand returns the one command to run next with the words before it, or "". The conditions are sorted by severity.
+func (x *explanation) nextCommand() string {
+	switch {
+	case !x.firing.IsZero() && x.lead != nil && x.lead.Command != "":
+		return x.lead.Advice + ": " + x.lead.Command
+	case x.Health != nil && len(x.Health.Conditions) > 0:
+		return repairText(x.Health.Conditions[0])
+	case x.Now != nil && x.Now.Action != "run" && slices.Contains(clusterCodes, x.Now.Code):
+		return "For the cluster's problems and suggested fixes: yacron2 members"
+	}
+	return ""
+}
+
+// standingRows says whether the work of one firing is done, or else names the firings that stay undone without being a problem.
+func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
+	if isOneFiring {
+		return each(standings, func(s api.Standing) [2]string {
+			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
+			return [2]string{"Work", standingText(s.Standing) + prefixed(" on ", s.Node) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
+		})
+	}
+	var left api.Undone
+	for _, s := range standings {
+		if api.IsLeft(s.Standing) && !s.Problem {
+			left = api.Undone{First: cmp.Or(left.First, s.First), Last: s.Last, Count: left.Count + s.Count}
+		}
+	}
+	if left.Count == 0 {
+		return nil
+	}
+	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count) + prefixed(" on ", standings[0].Node)}}
+}
+
+func standingText(standing string) string { return strings.ReplaceAll(standing, "-", " ") }
+
+func lacksRecordsText(from api.Instant) string {
+	return "no run is known, but this node lacks the records from before " + instantText(from)
+}
+
+// changeRows returns rows that name the applied version since which a job has been failing. It returns no rows if the
+// change is nil.
+func changeRows(c *api.JobChange) [][2]string {
+	if c == nil {
+		return nil
+	}
+	what := fmt.Sprintf("the job has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
+	who := cmp.Or(c.Signer, prefixed("the key ", c.Key), "a signer")
+	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
+}
+
+// dueNowText says what the cluster would do with a firing that was due now. why.Now describes only this node's decision.
+func dueNowText(why *api.Why) string {
+	now, health := why.Now, why.Health
+	leftToOwner := now.Code == election.CodeNotLeader || now.Code == election.CodeNotOwner
+	onlyHere := leftToOwner || now.Code == election.CodeExcluded || now.Code == scheduler.CodePaused || now.Code == scheduler.CodeDisabled
+	switch {
+	case health.Condition(api.ConditionStopped) != nil && len(health.RunsOn) == 0:
+		return "does not run (stopped)"
+	case health.Condition(api.ConditionPaused) != nil:
+		return "does not run (paused)"
+	case why.OnNode != "" && health != nil && (why.OnNode != why.Node || now.Action == "run"):
+		if !slices.Contains(health.RunsOn, why.OnNode) {
+			return "does not run on " + why.OnNode
+		}
+		return "runs on " + why.OnNode
+	case health != nil && len(health.RunsOn) > 0 && (onlyHere || now.Action == "run"):
+		return "runs on " + namesText(health.RunsOn, manyMembers) + " (" + now.Reason + ")"
+	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
+		return "runs on " + string(now.Owner)
+	}
+	return fmt.Sprintf("%s (%s): %s", now.Action, now.Code, now.Reason)
+}
