@@ -84,17 +84,21 @@ func (l *resultList) addMiss(miss api.Missed) {
 }
 
 // addDecisions adds the decisions on firings that have no record. A stored skip of a different node takes precedence over
-// the view of this node, and a later decision over an earlier one.
+// the view of this node. A later decision takes precedence over an earlier one, unless it only refers to that one.
 func (l *resultList) addDecisions(decisions []api.Decision, self string) {
-	var remote, local []api.Decision
+	var remote, local, repeated []api.Decision
 	for _, d := range slices.Backward(decisions) {
-		if d.Node = cmp.Or(d.Node, self); d.Node == self {
+		d.Node = cmp.Or(d.Node, self)
+		switch {
+		case d.Code == scheduler.CodeAlreadyClaimed:
+			repeated = append(repeated, d)
+		case d.Node == self:
 			local = append(local, d)
-		} else {
+		default:
 			remote = append(remote, d)
 		}
 	}
-	for _, d := range slices.Concat(remote, local) {
+	for _, d := range slices.Concat(remote, local, repeated) {
 		l.addDecision(d)
 	}
 }

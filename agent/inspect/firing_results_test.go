@@ -68,6 +68,10 @@ func TestMergeRecords(t *testing.T) {
 			why:  api.Why{Runs: []api.Run{run(5, 1, "success")}, Decisions: []api.Decision{decided(1, 2, "run", "leader", "a")}},
 			want: []string{"12:05 x1 success on b, 1 runs"},
 		},
+		"the firing was decided before it was due": {
+			why:  api.Why{Decisions: []api.Decision{decided(1, 1, "retired", "removed", "a"), decided(1, 1, "skipped", "already-claimed", "a")}},
+			want: []string{"12:01 x1 retired on a, 0 runs"},
+		},
 		"the job does not select this node": {
 			why:  api.Why{Decisions: []api.Decision{decided(1, 2, "skipped", "excluded", "a")}},
 			want: []string{},

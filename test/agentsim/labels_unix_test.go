@@ -5,6 +5,8 @@ package agentsim
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestPauseAndSilenceByLabelReachAllNodes(t *testing.T) {
@@ -28,6 +30,8 @@ func TestPauseAndSilenceByLabelReachAllNodes(t *testing.T) {
 
 		f.setOnlyJob(object{"schedule": notDue, "command": failsSoon, "labels": object{"team": "data"}})
 		f.expectTitles(time.Minute, "Job j failed")
-		term.expect(f.victim, "why j", 0, "If due now", "  runs on ")
+		why := term.run(f.victim, "yacron2 why j").output
+		assert.Contains(f.t, why, "Next run", "why without the label")
+		assert.NotContains(f.t, why, "does not run", "why without the label")
 	})
 }
