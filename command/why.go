@@ -105,7 +105,10 @@ func (x *explanation) chooseLead(results []api.FiringResult) {
 	}
 	failing := cmp.Or(x.Health.Condition(api.ConditionFailing), new(api.Condition))
 	isFailure := func(run api.Run) bool { return failing.RunID != "" && run.ID == failing.RunID }
-	i := slices.IndexFunc(results, func(r api.FiringResult) bool { return slices.ContainsFunc(r.Runs, isFailure) })
+	isInterrupted := func(run api.RunningRun) bool { return failing.RunID != "" && run.ID == failing.RunID }
+	i := slices.IndexFunc(results, func(r api.FiringResult) bool {
+		return slices.ContainsFunc(r.Runs, isFailure) || slices.ContainsFunc(r.Running, isInterrupted)
+	})
 	if i < 0 {
 		i = len(results) - 1
 	}

@@ -124,6 +124,14 @@ func TestWhyLeadsWithTheHostThatFails(t *testing.T) {
 	r.expect(t, exitOK, []string{"backup failed on b: timed out\n", "Failing  also on d\n", "success  c\n"}, nil)
 }
 
+func TestWhyLeadsWithARunWhoseNodeDoesNotAnswer(t *testing.T) {
+	running := func(node string) api.FiringResult {
+		return api.FiringResult{Result: api.RecordRunning, Node: node, Running: []api.RunningRun{{ID: "on " + node}}}
+	}
+	why := api.Why{Name: "backup", Health: &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionFailing, RunID: "on b"}}}}
+	run(t, serveWhy(t, why, running("b"), running("c")), "why", "backup").expect(t, exitOK, []string{"backup is running on b"}, nil)
+}
+
 func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
 	ended := resultOfRun(api.Run{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"})
 	running := api.FiringResult{Result: api.RecordRunning, Node: "c", Running: []api.RunningRun{{ID: "running", StartedAt: api.At(noon)}}}
