@@ -39,7 +39,7 @@ the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
 	lost := c.flags.Bool("lost", false, "Give up the runs whose node or container engine does not answer. A new run can then overlap them.")
-	run := c.flags.String("run", "", "Cancel only the run with this `ID`.")
+	run := c.flags.String("run", "", "Cancel only the run with this `ID`, or with these last eight digits.")
 	return func(ctx context.Context) error {
 		switch {
 		case *run == "" && c.flags.given("run"):

@@ -9,6 +9,10 @@ import (
 
 // cancelRun ends one run of the job in the arguments, and waits for its end.
 func (c *command) cancelRun(ctx context.Context, id string) error {
+	id, err := c.wholeRunID(ctx, id)
+	if err != nil {
+		return err
+	}
 	node, err := c.nodeOfRun(ctx, id)
 	if err != nil {
 		return err

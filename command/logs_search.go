@@ -84,6 +84,7 @@ func (c *jobLogs) explainSearchError(ctx context.Context, err error) error {
 
 // printHits prints each line after its time, job, node and run.
 func (c *jobLogs) printHits(newestFirst []api.FoundLine) error {
+	style := c.style()
 	var jobWidth, nodeWidth int
 	for _, hit := range newestFirst {
 		jobWidth, nodeWidth = max(jobWidth, len(hit.Job)), max(nodeWidth, len(hit.Node))
@@ -95,7 +96,7 @@ func (c *jobLogs) printHits(newestFirst []api.FoundLine) error {
 		if escapes {
 			text = escapeControls(text)
 		}
-		_, _ = fmt.Fprintf(out, "%s  %-*s  %-*s  %s  %s\n", instantText(hit.At), jobWidth, plain(hit.Job), nodeWidth, plain(hit.Node), plain(hit.RunID), text)
+		_, _ = fmt.Fprintf(out, "%s  %-*s  %-*s  %s  %s\n", instantText(hit.At), jobWidth, plain(hit.Job), nodeWidth, plain(hit.Node), plain(style.runID(hit.RunID)), text)
 	}
 	return out.Flush()
 }

@@ -23,5 +23,7 @@ func TestAmbiguousShortRunIDIsRefused(t *testing.T) {
 		"/jobs": []api.Job{{Name: "j", RunningOn: []api.RunningRun{{ID: running}}}},
 		"/runs": api.RunPage{Runs: []api.RunRecord{{Job: "j", Run: &api.Run{ID: ended}}}},
 	})
-	run(t, nil, "logs", "j", "-run", "12345678", "-address", address).expect(t, exitFailed, nil, []string{"several runs of j", ended, running})
+	for _, command := range []string{"logs", "cancel"} {
+		run(t, nil, command, "j", "-run", "12345678", "-address", address).expect(t, exitFailed, nil, []string{"several runs of j", ended, running})
+	}
 }

@@ -70,7 +70,7 @@ func (s *snapshot) jobLedgerOf(src chainSource, job string, period history.Span)
 
 // loadPeriod adds the archived records of a chain's period. It returns the time from which the chain has all of them.
 func (s *snapshot) loadPeriod(src chainSource, c *ledger.Chain) (time.Time, error) {
-	records, err := s.storedLoader(src, c)
+	records, err := s.storedLoader(src)
 	if err != nil {
 		return time.Time{}, err
 	}
