@@ -214,7 +214,7 @@ func (p *planner) retryResolvedAt(job JobID, firing Time) (at Time) {
 	// then seen the same requests and reaches the same result.
 	requestsMayGoElsewhere := p.chain.lane() == Alone || p.chain.Timetable.isNever()
 	for r := range facts.all {
-		if requestsMayGoElsewhere && r.Firing == firing {
+		if requestsMayGoElsewhere && r.Firing == firing && !r.IsTrial {
 			at = max(at, r.RequestedAt)
 		}
 	}
@@ -223,7 +223,7 @@ func (p *planner) retryResolvedAt(job JobID, firing Time) (at Time) {
 	}
 	last := facts.Ended[len(facts.Ended)-1]
 	inOtherLane := requestsMayGoElsewhere || last.AloneSince != 0
-	repaired := last.Result == Succeeded && last.Manual && last.Firing == 0
+	repaired := last.Result == Succeeded && last.Manual && last.Firing == 0 && !last.IsTrial
 	if inOtherLane && repaired {
 		at = max(at, last.Ended)
 	}

@@ -7,13 +7,15 @@ import (
 
 // addRequestedWork adds work for the requested jobs and their dependent steps to the firing's round, and
 // returns the round. If any of these jobs is still running in that round, it changes nothing and returns nil.
+// A trial does not displace the round's own waiting work either.
 func (p *planner) addRequestedWork(q Request) *Round {
 	requestedAt := p.in.Now
 	if q.Action == Backfill {
 		requestedAt = p.state.Repeats.nextTime(p.in.Now)
 	}
 	for _, w := range p.workToRepeat(q) {
-		if p.isRunning(p.state.Rounds.At(q.Firing), w) {
+		displacesOwnWork := IsTrial(q.ID) && w.Phase == Waiting && !IsTrial(w.Request)
+		if displacesOwnWork || p.isRunning(p.state.Rounds.At(q.Firing), w) {
 			return nil
 		}
 		requestedAt = max(requestedAt, w.RequestedAt+1) // This time orders the repeats, so it must increase even if clocks differ.

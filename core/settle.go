@@ -44,10 +44,10 @@ func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 
 // resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". A
 // backfill covers only one firing, so it ends only the retry in its own round; see replaceWork. In a chain
-// with steps, retries in other rounds are never affected.
+// with steps, retries in other rounds are never affected, and a trial affects none.
 func (p *planner) resolveRetries(r *Round, ended *Work) {
 	isBackfill := ended.Kind == Manual && r.Firing != 0
-	if !ended.WasGranted || isBackfill || len(p.chain.Jobs) != 1 {
+	if !ended.WasGranted || isBackfill || IsTrial(ended.Request) || len(p.chain.Jobs) != 1 {
 		return
 	}
 	cancelledByUser := ended.Result == Cancelled && ended.Cause != Superseded

@@ -130,7 +130,7 @@ func (active *activeRun) cancelled() history.Cancellation {
 // event returns an event about the run.
 func (active *activeRun) event(kind EventKind, at time.Time) Event {
 	r := &active.record
-	return Event{Kind: kind, At: at, Job: active.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, By: r.By}
+	return Event{Kind: kind, At: at, Job: active.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, By: r.By, IsTrial: r.Trial}
 }
 
 // add returns a new active run, which counts as running until remove.

@@ -42,6 +42,7 @@ type Event struct {
 	Attempt int       // The first attempt has the number 1.
 	By      string    // By is the user who asked for a manual start.
 	PID     int
+	IsTrial bool // See history.Run.Trial. It is set for the events of an active run.
 
 	Run       *history.Run // Run is the run that finished or was abandoned.
 	Result    *run.Result  // Result is set for RunFinished, and includes the output for reports.

@@ -204,6 +204,10 @@ func (s *manualStarts) answer(a core.Answer) {
 	case core.NoValues:
 		active.refusal = unreceivedError(active.job, active.parameters)
 	case core.StillRunning:
+		if active.record.Trial && active.request.Firing != 0 {
+			active.refusal = &NotStartedError{Reason: "the firing has not ended, and a trial must not displace its runs, retries or steps"}
+			break
+		}
 		active.refusal = s.forbidden(active.tracked, *active.request)
 	case core.CurrentFirst:
 		active.refusal = &NotStartedError{Reason: "the job is running or due, and a past firing does not displace a current one", Code: CodeRunning}

@@ -41,6 +41,7 @@ func TestReceiversFollowTheLatestResult(t *testing.T) {
 	ends(1, history.Run{Outcome: history.Success}, "")
 	ends(2, history.Run{Outcome: history.Success, RepeatedAt: p.now, Trial: true}, "")
 	ends(2, history.Run{Outcome: history.Success, RepeatedAt: p.now}, "/check", "resolve j: node a")
+	ends(2, history.Run{Outcome: history.Success, RepeatedAt: p.now, Trial: true}, "")
 	ends(0, history.Run{Outcome: history.Failure}, "/check", "trigger j: node a")
 
 	a.History.AddMissed(history.Missed{Job: "j", Node: "a", Firing: first.Add(4 * time.Minute), At: p.now, Code: "down"})

@@ -41,7 +41,7 @@ func (r Sender) Observe(e scheduler.Event) {
 			return
 		}
 		r.Reporter.RunStarted(e.Job.Statsd, e.Job.Name)
-		if e.Job.Healthchecks != nil {
+		if e.Job.Healthchecks != nil && !e.IsTrial {
 			out := r.about(report.OnStart, e.Job)
 			out.RunID = e.RunID
 			r.Reporter.Report(&report.Hooks{Healthchecks: e.Job.Healthchecks}, out)
@@ -119,7 +119,7 @@ func withoutPagerDuty(hooks *report.Hooks) *report.Hooks {
 func (r Sender) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
 	r.send(hook, hooks, e, receipt)
 	switch monitor := (&report.Hooks{Healthchecks: e.Job.Healthchecks}); {
-	case e.Job.Healthchecks == nil:
+	case e.Job.Healthchecks == nil, e.Run.Trial:
 	case hook == report.OnSuccess || r.isFailingAfter(e):
 		r.send(hook, monitor, e, receipt)
 	default: // The monitor would take a start without an end for a failure.
