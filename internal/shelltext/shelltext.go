@@ -58,8 +58,10 @@ func Analyze(text string, allowErrExit bool) Analysis {
 	o := Options{ErrExit: allowErrExit && !s.handlesItsFailures()}
 	o.Pipefail, o.NeedsPipefail = s.pipefail()
 	insertions := s.excuseWriters(o)
-	if o.ErrExit {
+	if o.ErrExit || allowErrExit && !s.loadsCode {
 		insertions = append(insertions, s.exitAtSIGTERM()...)
+	}
+	if o.ErrExit {
 		o.CanStop = s.loadsCode || !s.isSimple()
 		o.CanInheritTrap = !s.mayTrap("ERR")
 		o.endsWithoutErrExit, o.finalCode = s.endsWithoutErrExit, s.finalCode()

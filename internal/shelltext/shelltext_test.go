@@ -183,11 +183,12 @@ func TestRequiredVariables(t *testing.T) {
 		`read -r A B <file; x $A $B`:           "",
 
 		`docker exec db sh -c 'x $A' "'$B'" "\$C" \\$D`: "B D",
-		`x '${A-}' $A`:                           "A",
-		"x <<'END'\n$A\nEND\nx <<END\n'$B'\nEND": "B",
-		`trap 'x $A' EXIT; eval 'x $B'`:          "A B",
-		`/bin/sh -c 'x $A'; exec bash -c '$B'`:   "A B",
-		`x '$A' "unclosed`:                       "A",
+		`x '${A-}' $A`:                                           "A",
+		"x <<'END'\n$A\nEND\nx <<END\n'$B'\nEND":                 "B",
+		`trap 'x $A' EXIT; eval 'x $B'`:                          "A B",
+		`/bin/sh -c 'x $A'; exec bash -c '$B'`:                   "A B",
+		`timeout 5 sh -c 'x $A'; flock f -c '$B'; nice awk '$C'`: "A B",
+		`x '$A' "unclosed`:                                       "A",
 	} {
 		assert.Equal(t, want, strings.Join(RequiredVariables(text), " "), "variables of %s", text)
 	}
@@ -221,4 +222,8 @@ func FuzzAnalyze(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestTrapInAListRunsAtSIGTERM(t *testing.T) {
+	assert.Contains(t, Analyze("trap a EXIT && b", true).Options.Rewritten, trapSIGTERM)
 }

@@ -40,7 +40,7 @@ func (s *script) withoutLiteralDollars() string {
 	syntax.Walk(s.file, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.Stmt:
-			return !runsItsArguments(startedProgram(s.wordsOf(n.Cmd)))
+			return !runsItsArguments(s.wordsOf(n.Cmd))
 		case *syntax.SglQuoted, *syntax.Lit, *syntax.Comment:
 			literal := text[n.Pos().Offset():min(n.End().Offset(), uint(len(text)))]
 			copy(literal, strings.ReplaceAll(string(literal), "$", " "))
@@ -50,8 +50,15 @@ func (s *script) withoutLiteralDollars() string {
 	return string(text)
 }
 
-// runsItsArguments reports whether a program runs quoted text as shell code, with the variables of its caller.
-func runsItsArguments(program string) bool {
+// wrappers are programs that start a command on this host, with the variables of their caller.
+var wrappers = []string{"chronic", "env", "find", "flock", "ionice", "nice", "nohup", "runuser", "setsid", "su", "time", "timeout", "xargs"}
+
+// runsItsArguments reports whether a command runs quoted text as shell code, with the variables of its caller.
+func runsItsArguments(words []string) bool {
+	program := startedProgram(words)
+	if slices.Contains(wrappers, path.Base(program)) {
+		return slices.Contains(words, "-c")
+	}
 	return program == "trap" || program == "eval" || IsShell(program)
 }
 
