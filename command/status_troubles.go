@@ -132,6 +132,9 @@ func stuckNodes(problems []api.OpenProblem) (nodes []string) {
 	return nodes
 }
 
+// onlyInProblems lists the codes of a node's own troubles that none of its other responses shows.
+var onlyInProblems = []string{health.CodeSignal, health.CodeUnconfirmed, health.CodeAmbiguous, health.CodeKeptFiles}
+
 // hostTroubleText describes a problem. It returns "" for problems that status derives from the connected node's other
 // responses.
 func hostTroubleText(p api.OpenProblem, connected string) string {
@@ -144,7 +147,7 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 		return p.Cause + ". " + p.Repair
 	case p.Code == health.CodeAlertsDiffer:
 		return join(" ", p.Cause, p.Repair)
-	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal || p.Code == health.CodeUnconfirmed || p.Code == health.CodeAmbiguous):
+	case p.SelfReported && (p.Node != connected || slices.Contains(onlyInProblems, p.Code)):
 		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}
 	return ""

@@ -111,12 +111,13 @@ func (o *oneShots) RebootRan(job string) bool {
 	m := o.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.ContainsFunc(m.jobs.rebootKeys(), func(key string) bool {
+	hasRunUnder := func(key string) bool {
 		instance, ran := m.snapshot.Ran.Jobs(key)[job]
 		// If the response to this process's own claim was lost, the job has not run yet and is claimed again.
 		claimIsUnconfirmed := instance == m.cfg.Identity.InstanceID && o.claimed[job]
 		return ran && !claimIsUnconfirmed
-	})
+	}
+	return hasRunUnder(m.jobs.RebootKey()) || hasRunUnder(m.jobs.ID)
 }
 
 // MarkRebootRan records that the one-shot runs now.

@@ -46,11 +46,11 @@ func digest(text string) string {
 }
 
 // GroupByError adds the error output and the group to each condition. errorLines is history.DB.ErrorLines.
-func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []string)) {
+func (v Verdict) GroupByError(errorLines func(job, node, runID string) (first, last []string)) {
 	for i := range v.conditions {
 		f := &v.conditions[i]
 		if f.RunID != "" {
-			f.firstLines, f.lastLines = errorLines(v.subject.Name, f.RunID)
+			f.firstLines, f.lastLines = errorLines(v.subject.Name, cmp.Or(f.Node, v.subject.Host), f.RunID)
 		}
 		texts := []string{history.WithoutStop(f.cause)}
 		if f.Kind == api.ConditionFailing {

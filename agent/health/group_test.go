@@ -21,7 +21,7 @@ func failuresWith(lines ...string) Verdict {
 		lineOf[host] = line
 		v.conditions = append(v.conditions, v.subject.failure(Failure{ID: host, Node: host, Outcome: api.OutcomeFailure, Cause: "exited with code 1"}))
 	}
-	v.GroupByError(func(_, runID string) (first, last []string) { return nil, []string{lineOf[runID]} })
+	v.GroupByError(func(_, _, runID string) (first, last []string) { return nil, []string{lineOf[runID]} })
 	return v
 }
 
@@ -58,7 +58,7 @@ func TestOnlyMissingWorkersShareAGroup(t *testing.T) {
 func TestStackTracesWithDifferentFirstLinesAreDifferentErrors(t *testing.T) {
 	v := failuresWith("", "")
 	exceptions := map[string]string{"h0": "java.net.ConnectException", "h1": "java.lang.OutOfMemoryError"}
-	v.GroupByError(func(_, runID string) (first, last []string) {
+	v.GroupByError(func(_, _, runID string) (first, last []string) {
 		return []string{exceptions[runID], "…"}, []string{"at java.lang.Thread.run"}
 	})
 	problems := lists.Map(v.conditions, func(f condition) Problem { return v.subject.problemOf(&f) })
@@ -69,6 +69,6 @@ func TestPlaceOfAFailureDoesNotChangeItsGroup(t *testing.T) {
 	v := failuresWith("", "")
 	stopped := history.Run{ExitCode: new(1), Failure: history.RuleFailure{Rule: history.FailsNonzeroReturn, Stopped: true, Line: 2}}
 	v.conditions[1].cause = stopped.Cause()
-	v.GroupByError(func(_, _ string) (first, last []string) { return nil, []string{"connection refused"} })
+	v.GroupByError(func(_, _, _ string) (first, last []string) { return nil, []string{"connection refused"} })
 	assert.Equal(t, v.conditions[0].Group, v.conditions[1].Group, "group")
 }

@@ -15,7 +15,7 @@ func KeptFiles(node string, kept []jobfiles.Kept) (troubles []Problem) {
 	jobsOf := func(k jobfiles.Kept) string { return FirstNames(k.Jobs) }
 	for _, copies := range lists.Group(kept, jobsOf) {
 		jobs := jobsOf(copies[0])
-		p := Trouble(codeKeptFiles, node, keptFilesText(jobs, copies), boundedPart(jobs))
+		p := Trouble(CodeKeptFiles, node, keptFilesText(jobs, copies), boundedPart(jobs))
 		p.Jobs = copies[0].Jobs
 		p.Repair = "Make the job save its files in a directory of its own. Then, on " + node + ", move the files that you need, and run: " +
 			removalOf(copies)

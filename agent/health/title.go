@@ -61,7 +61,7 @@ var troubleTitles = map[string]titles{
 	codeDiskFull:          {"The disk of HOST is nearly full", "The disk of HOST has free space again"},
 	codeOutput:            {"Node HOST cannot store the output of jobs", "Node HOST stores the output of jobs again"},
 	codeLog:               {"The log of HOST is blocked", "The log of HOST is no longer blocked"},
-	codeKeptFiles:         {"A job on HOST saves files beside its script", "The files that a job had saved on HOST are gone"},
+	CodeKeptFiles:         {"A job on HOST saves files beside its script", "The files that a job had saved on HOST are gone"},
 	codeHostJobs:          {"Node HOST cannot monitor the jobs of all hosts", "Node HOST monitors the jobs of all hosts again"},
 	codeIgnored:           {"Node HOST ignores a part of its configuration", "Node HOST no longer ignores a part of its configuration"},
 	codeUndelivered:       {"Node HOST cannot deliver reports", "Node HOST no longer has undelivered reports"},

@@ -29,13 +29,13 @@ const (
 	CodeSignal  = "cannot-signal"
 
 	CodeUnconfirmed  = "end-unconfirmed" // The container engine does not confirm the end of a run.
+	CodeKeptFiles    = "files-kept"
 	CodeAmbiguous    = "ambiguous-setting"
 	CodeAlertsDiffer = "alerts-differ"
 
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"
-	codeKeptFiles   = "files-kept"
 	codeHostJobs    = "too-many-host-jobs"
 	codeIgnored     = "not-in-effect"
 	codeUndelivered = "undelivered"

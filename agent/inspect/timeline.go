@@ -222,7 +222,7 @@ func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
 	entry.Missed = results.PendingMiss()
 	failures := slices.DeleteFunc(slices.Clone(results.Failures), func(f health.Failure) bool { return f.Outcome != api.OutcomeFailure })
 	if len(failures) > 0 {
-		first, last := s.cfg.History.ErrorLines(entry.Name, failures[0].ID)
+		first, last := s.cfg.History.ErrorLines(entry.Name, failures[0].Node, failures[0].ID)
 		entry.LastError = health.ErrorLineOf(failures[0].ErrorLine, first, last)
 	}
 	if s.perHost(t.Status.Job) {

@@ -107,6 +107,7 @@ func TestMetricsOfJobsAsWritten(t *testing.T) {
 	}, func(string) bool { return false })
 	at := time.Unix(1_700_000_000, 250_000_000)
 	last := &history.Run{Outcome: history.Failure, ExitCode: new(-9), StartedAt: at.Add(-1500 * time.Millisecond), FinishedAt: at}
+	m.Results = func(*jobspec.Job, string) []*history.Run { return []*history.Run{last} }
 	m.Observe(scheduler.Event{Kind: scheduler.RunFinished, Job: odd, Run: last, Permanent: true})
 	for _, code := range []string{"late", "doubt", "late"} {
 		m.Observe(scheduler.Event{Kind: scheduler.FiringMissed, Job: odd, Missed: &history.Missed{Code: code}})

@@ -22,9 +22,9 @@ const (
 // is explained by its standard output instead. Both ends matter, because some languages print an exception before its
 // stack trace and others after it. first is empty if last is the whole output, and ends with "…" if lines are left out
 // between the two.
-func (h *DB) ErrorLines(job, id string) (first, last []string) {
+func (h *DB) ErrorLines(job, node, id string) (first, last []string) {
 	output, _ := h.Output(job, id) // what cannot be read is left out
-	record := h.retainedRun(job, id)
+	record := h.retainedRun(job, node, id)
 	kept := record.errorLines(output)
 	split := max(0, len(kept)-quotedLines)
 	first, last = kept[:split:split], kept[split:]
@@ -38,10 +38,11 @@ func (h *DB) ErrorLines(job, id string) (first, last []string) {
 }
 
 // retainedRun returns the record of a run, or the zero value if it is not retained.
-func (h *DB) retainedRun(job, id string) Run {
+func (h *DB) retainedRun(job, node, id string) Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for _, runs := range [...][]*record[Run]{h.records.own.runs.of(job), h.records.others.runs.of(job)} {
+	others := h.records.others.runs
+	for _, runs := range [...][]*record[Run]{h.records.own.runs.of(job), others.of(job), others.of(hostList(job, node))} {
 		if i := slices.IndexFunc(runs, func(k *record[Run]) bool { return k.value.ID == id }); i >= 0 {
 			return runs[i].value
 		}

@@ -48,7 +48,7 @@ func TestErrorLines(t *testing.T) {
 		record.KeepFirstErrors(run.Result{Stdout: textOf(c.printed, stdout), Stderr: textOf(c.printed, stderr)})
 		db := NewMemory()
 		require.NoError(t, db.AddRun(record))
-		first, last := db.ErrorLines("j", "r")
+		first, last := db.ErrorLines("j", "", "r")
 		assert.Equal(t, c.first, strings.Join(first, " "), "%s: first lines", name)
 		assert.Equal(t, c.last, strings.Join(last, " "), "%s: last lines", name)
 	}
@@ -80,7 +80,7 @@ func TestStandardOutputIsQuotedOnlyAfterAnExitOfItsOwn(t *testing.T) {
 			r.KeepErrorLine(result)
 			db := NewMemory()
 			require.NoError(t, db.AddRun(r))
-			first, last := db.ErrorLines("j", "r")
+			first, last := db.ErrorLines("j", "", "r")
 			assert.Equal(t, c.isQuoted, r.ErrorLine != "", "whether there is an error line")
 			assert.Equal(t, c.isQuoted, len(first) > 0, "whether the first lines are quoted")
 			assert.Equal(t, c.isQuoted, len(last) > 0, "whether the last lines are quoted")
