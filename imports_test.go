@@ -139,6 +139,7 @@ var mayImport = map[string][]string{
 	"internal/pki":         {},
 	"internal/safefile":    {},
 	"test/lib/simnet":      {},
+	"test/lib/configseeds": {},
 	"test/lib/contacttest": {"core", "test/lib/simnet"},
 	"test/lib/smtptest":    {"test/lib/testutil"},
 	"test/lib/webhooktest": {"test/lib/testutil"},
@@ -183,6 +184,8 @@ var testsMayImport = map[string][]string{
 	"agent/health": {"agent/config", "scheduler/display", "scheduler/schedule"},
 	"agent":        {"ui", "test/lib/realstore", "internal/exposition", "test/lib/openapi"},
 	"agent/alarm":  {"scheduler/schedule"},
+
+	"agent/config": {"test/lib/configseeds"},
 
 	"scheduler/history/archive": {"core"},
 	"scheduler/ledger":          {"agent/config", "agent/health", "agent/repair", "api", "scheduler"},

@@ -57,7 +57,7 @@ func (all AlertSections) applied() AlertSections {
 	return slices.DeleteFunc(slices.Clone(all), func(s AlertSection) bool { return !s.Applied })
 }
 
-func isApplied(e *entry) bool { return e != nil && e.pos.src != nil && e.pos.src.bundle != nil }
+func isApplied(e *entry) bool { return e != nil && e.pos.src != nil && bundleOf(e.pos.src) != nil }
 
 // overrides reports whether the top-level entry e replaces an earlier entry with the same key.
 func overrides(e, earlier *entry) bool {
@@ -67,7 +67,7 @@ func overrides(e, earlier *entry) bool {
 // describeAlerts returns all sections for alerts, including those that are overridden. It returns nil after errors,
 // because the sections may then be malformed.
 func (l *loader) describeAlerts(all *node) (sections AlertSections) {
-	if l.errors > l.ambiguous {
+	if l.ErrorCount() > l.ambiguous {
 		return nil
 	}
 	for _, e := range slices.Concat(l.overridden, all.entries) {
@@ -181,17 +181,17 @@ func (l *loader) unreadableSecret(n *node, key string, err error) {
 
 // addAlertSection checks the top-level entry notify, onProblem or heartbeat, whose field is k, and adds it to a file.
 func (r *fileReader) addAlertSection(f *file, c checker, e entry, k *field) {
-	secretAt := f.src.secretAt
+	secretAt := infoOf(f.src).secretAt
 	valid := c.check(e.value, k)
 	e.value = c.withLongKeys(e.value, k)
 	if k.long != nil {
 		e = longEntry(e, k)
 	}
-	if f.src.bundle != nil {
+	if bundleOf(f.src) != nil {
 		if valid {
 			r.refuseWrittenSecrets(&e)
 		}
-		f.src.secretAt = secretAt // The errors replace the warning about a secret.
+		infoOf(f.src).secretAt = secretAt // The errors replace the warning about a secret.
 	}
 	f.sections = append(f.sections, e)
 }

@@ -39,7 +39,7 @@ type ambiguityRule struct {
 func (r ambiguityRule) mark(out *collector, a ambiguity) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", a.owner, a.message, a.value))
 	// A node cannot tell a rollback from a new version, and must load the version on which the cluster has agreed.
-	signed := a.at.src != nil && a.at.src.bundle != nil && a.at.src.bundle.dirs == nil
+	signed := a.at.src != nil && bundleOf(a.at.src) != nil && bundleOf(a.at.src).dirs == nil
 	if r.refuses && !signed && !r.inEffect.sums[sum] {
 		out.fail(a.at, a.key, a.message, a.hint)
 		out.ambiguous++

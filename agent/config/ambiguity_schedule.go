@@ -1,6 +1,8 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+
 	"slices"
 	"strings"
 
@@ -55,12 +57,15 @@ func (b *jobBuilder) checkOmittedFields(n *node) {
 	}
 }
 
+// hclWord matches a value that is a word, as opposed to a number.
+var hclWord = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
+
 // assignment writes a key and its value in the language of the file of n. HCL needs quotes around a word.
 func assignment(n *node, key, value string) string {
 	if n.src == nil || n.src.dialect != hclDialect {
 		return key + ": " + value
 	}
-	if letters().MatchString(value) {
+	if hclWord().MatchString(value) {
 		value = quote(value)
 	}
 	return spell(n, key) + " = " + value

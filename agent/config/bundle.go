@@ -49,10 +49,10 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		return nil, nil, l.result(pos{})
 	}
 	l.files.warnOfSkippedFiles()
-	if l.errors == 0 { // a broken file includes nothing
+	if l.ErrorCount() == 0 { // a broken file includes nothing
 		b.noteLeftOut(l.collector)
 	}
-	if l.errors == 0 && l.files.count == 0 && !l.files.listsJobs {
+	if l.ErrorCount() == 0 && l.files.count == 0 && !l.files.listsJobs {
 		// A step that should have written the files has probably failed.
 		problem := "this directory defines no job"
 		if len(files) == 0 {
@@ -125,7 +125,7 @@ const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.
 func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
-	src := &source{name: b.shown(name), path: bundledPath + name, bundle: b, public: r.disk.portable}
+	src := &source{name: b.shown(name), path: bundledPath + name, info: &sourceInfo{bundle: b, public: r.disk.portable}}
 	if f, ok := r.files[src.path]; ok || r.full {
 		return f
 	}
@@ -135,8 +135,8 @@ func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
 		return nil
 	}
 	f := r.read(src)
-	if src.secretAt.line > 0 {
-		r.warn(src.secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
+	if infoOf(src).secretAt.line > 0 {
+		r.warn(infoOf(src).secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
 			"put the secret into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
 	}
 	return f
@@ -154,7 +154,7 @@ func (b *Bundle) shown(name string) string {
 // within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
 // leaves the Bundle, and returns "" then.
 func within(out *collector, n *node, key string) string {
-	name, err := n.src.nameOf(n)
+	name, err := nameOf(n.src, n)
 	if err != nil {
 		out.fail(n.pos, key, key+": "+quote(sensitive.WithoutLogin(n.text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
@@ -164,7 +164,7 @@ func within(out *collector, n *node, key string) string {
 
 // belongsToHost reports a top-level key that a Bundle must not have.
 func (r *fileReader) belongsToHost(f *file, e entry) bool {
-	if f.src.bundle == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
+	if bundleOf(f.src) == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
 		return false
 	}
 	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key,
@@ -174,7 +174,7 @@ func (r *fileReader) belongsToHost(f *file, e entry) bool {
 }
 
 // bundled reports whether the job is one of a Bundle.
-func (b *jobBuilder) bundled() bool { return b.own.src != nil && b.own.src.bundle != nil }
+func (b *jobBuilder) bundled() bool { return b.own.src != nil && bundleOf(b.own.src) != nil }
 
 // checkMachine rejects a job of a Bundle that this node would have to run, and cannot. An unusable env_file
 // only disables its jobs.

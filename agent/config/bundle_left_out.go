@@ -3,7 +3,6 @@ package config
 import (
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -40,9 +39,4 @@ func (b *Bundle) noteLeftOut(out *collector) {
 	for _, dir := range b.dirs {
 		_ = fs.WalkDir(dir.FS(), ".", visit)
 	}
-}
-
-// LeftOut returns the notes of Pack about files whose jobs are not in the Bundle.
-func (ds Diagnostics) LeftOut() Diagnostics {
-	return slices.DeleteFunc(slices.Clone(ds), func(d Diagnostic) bool { return d.Severity != Note || !d.Ignored })
 }

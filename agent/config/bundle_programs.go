@@ -18,15 +18,15 @@ import (
 // for that file in the agent's working directory.
 func (b *jobBuilder) refuseUnshippedProgram() {
 	command := b.own.get("command")
-	if !b.bundled() || b.own.src.bundle.dirs == nil || command == nil || b.job.WorkingDirectory != "" || b.job.InContainer() {
+	if !b.bundled() || bundleOf(b.own.src).dirs == nil || command == nil || b.job.WorkingDirectory != "" || b.job.InContainer() {
 		return
 	}
 	for _, program := range startedPrograms(b.job.Command) {
 		if !strings.Contains(program, "/") || path.IsAbs(program) {
 			continue
 		}
-		besideJob, _ := b.own.src.nameOf(withText(command, program))
-		if b.own.src.bundle.hasOnDisk(besideJob) || b.own.src.bundle.hasOnDisk(path.Clean(program)) {
+		besideJob, _ := nameOf(b.own.src, withText(command, program))
+		if bundleOf(b.own.src).hasOnDisk(besideJob) || bundleOf(b.own.src).hasOnDisk(path.Clean(program)) {
 			name := path.Clean(program)
 			b.fail(command.pos, "command", quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
 				"to deploy it with the job, write script: "+name+", or list it in files and start $"+jobfiles.Variable+"/"+name)

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
@@ -214,8 +212,8 @@ func (c checker) freeMap(n *node, f *field) bool {
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sensitive && sensitive.ClearHeader(e.key) {
-			c.src.secretAt = e.value.pos
+		} else if infoOf(c.src).public && f.sensitive && sensitive.ClearHeader(e.key) {
+			infoOf(c.src).secretAt = e.value.pos
 		}
 	}
 	return ok
@@ -252,8 +250,8 @@ func (c checker) mapping(n *node, f *field) bool {
 			ok = false
 		}
 	}
-	if v := literalSecret(n, f); v != nil && c.src.public {
-		c.src.secretAt = v.pos
+	if v := literalSecret(n, f); v != nil && infoOf(c.src).public {
+		infoOf(c.src).secretAt = v.pos
 	}
 	return ok
 }
@@ -341,15 +339,4 @@ func (c checker) placeHint(places []string) string {
 		return "this key belongs at the same level as the job's command"
 	}
 	return "this key belongs to " + withNotify(best)
-}
-
-// plainKey reports whether text looks like a key, right or wrong. The equivalent regular
-// expression would take 1.4 MB of every agent's memory.
-func plainKey(text string) bool {
-	for i, r := range text {
-		if r != '_' && !unicode.IsLetter(r) && (i == 0 || r != '.' && r != '-' && !unicode.IsNumber(r)) {
-			return false
-		}
-	}
-	return text != "" && utf8.RuneCountInString(text) <= 64
 }

@@ -121,7 +121,7 @@ func (r *clusterReader) peers() {
 	if len(alike) > 0 && size-len(alike) <= 2 {
 		r.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
 	}
-	if size > 1 && s.get("electLeader") == nil && r.errors == 0 {
+	if size > 1 && s.get("electLeader") == nil && r.ErrorCount() == 0 {
 		r.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
 			"set "+elect+": true, with at least three nodes, to run each job on one of them; or set it to false explicitly to silence this warning")
 	}

@@ -2,7 +2,7 @@ package config
 
 import (
 	"bytes"
-	"path/filepath"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +15,7 @@ import (
 // crontabKind is the origin of a crontab, which determines its syntax.
 type crontabKind uint8
 
+// The kinds of crontabs.
 const (
 	// configCrontab is a crontab among the configuration files. Times are UTC, an unescaped % is an error,
 	// and seven time fields start with the second and end with the year. A user column is detected.
@@ -25,6 +26,12 @@ const (
 	// userCrontab is the crontab of one account. Its entries name none.
 	userCrontab
 )
+
+// crontabMaxInherited limits the variables of all entries of a machine's crontab together, because each has its own copy.
+const crontabMaxInherited = 200_000
+
+// ErrTooManyEntries means that a crontab exceeds Options.MaxEntries.
+var ErrTooManyEntries = errors.New("the crontab has too many entries")
 
 // crontabNicknames are the macros that cron itself knows.
 var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"}
@@ -41,21 +48,25 @@ func matchAssignment(line string) []int {
 	return crontabAssignment().FindStringSubmatchIndex(line)
 }
 
+// cutAssignment splits a line that sets a variable. The name and the value keep their quotes.
+func cutAssignment(line string) (name, value string, ok bool) {
+	m := matchAssignment(line)
+	if m == nil {
+		return "", "", false
+	}
+	return line[m[2]:m[3]], line[m[4]:m[5]], true
+}
+
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
-	*collector
-	host      *hostCache
-	schedules *scheduleCache
-	src       *source
-	kind      crontabKind
+	Options
+	src *source
 	crontabScope
 	assigned []entry // variables that are not in the scope yet
 	entries  []crontabEntry
 	problems Diagnostics
 
-	ambiguities ambiguityRule
-	otherZone   string // the machine's zone if it differs from UTC and the entries use UTC by default
-	firstInUTC  pos    // the first entry that needs a CRON_TZ
+	firstInUTC pos // the first entry that needs a CRON_TZ
 }
 
 // crontabScope holds the variables that are set above an entry. Consecutive entries share its nodes.
@@ -84,40 +95,21 @@ type crontabEntry struct {
 	input string // standard input: the text after the first unescaped %
 }
 
-// parseCrontab reads a crontab among the files of the configuration.
-func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
-	jobs, problems := jr.readCrontab(src, configCrontab)
-	items := &node{kind: list, pos: pos{src, 1, 1}}
-	for i, j := range jobs {
-		if i > 0 && j.environment == jobs[i-1].environment {
-			repeated := *j.environment
-			repeated.repeated = true
-			j.node.find("environment").value = &repeated
-		}
-		if j.settings.str("MAILTO") != "" {
-			jr.mailedEntries[j.node.pos] = j
-		}
-		items.items = append(items.items, j.node)
-	}
-	return mappingOf(items.pos, entry{"jobs", items.pos, items}), problems
-}
-
-// readCrontab reads the entries of one crontab. The problems belong to single lines, and
+// readEntries reads the entries of one crontab. The problems belong to single lines, and
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
-// rejects the file. There are no jobs if the file is not text or exceeds a limit.
-func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+// rejects the file. There are no jobs if the file is not text or exceeds a limit. The only error is
+// ErrTooManyEntries.
+func readEntries(src *source, options Options) ([]crontabEntry, Diagnostics, error) {
+	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
 		src.text = blankComments(unixLines(src.text))
 		if ps := checkText(src); ps != nil {
-			return nil, ps
+			return nil, ps, nil
 		}
 	} else if !bytes.Contains(src.text, []byte("\n")) {
 		src.text = unixLines(src.text)
 	}
-	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, variables: &node{kind: mapping}, environment: &node{kind: list}}
-	if kind == configCrontab {
-		r.ambiguities, r.otherZone = jr.ambiguities, jr.host.zoneOtherThanUTC()
-	}
+	r := crontabReader{Options: options, src: src, variables: &node{kind: mapping}, environment: &node{kind: list}}
 	number, inherited := int32(0), 0
 	for raw := range bytes.Lines(src.text) {
 		number++
@@ -128,25 +120,24 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		text := strings.TrimLeft(line, " \t")
 		at := pos{src, number, int32(len(line)-len(text)) + 1}
 		if !utf8.ValidString(text) {
-			r.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
+			r.Out.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
 		if m := matchAssignment(text); m != nil {
 			value := text[m[4]:m[5]]
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue
 		}
-		if len(r.entries)+len(r.problems) >= MaxJobs {
-			r.exceeded(src, tooManyJobs)
-			return nil, nil
+		if len(r.entries)+len(r.problems) >= r.MaxEntries {
+			return nil, nil, ErrTooManyEntries
 		}
 		if len(r.assigned) > 0 {
 			r.variables = mappingOf(pos{}, lastEntries(r.variables.entries, r.assigned)...)
-			r.environment = merged(r.environment, pairsOf(mappingOf(pos{}, r.assigned...)), jobKeys.key("environment"))
+			r.environment = withVariables(r.environment, r.assigned)
 			r.assigned = slices.DeleteFunc(r.assigned, func(e entry) bool { return !slices.Contains(crontabSettings, e.key) })
 			r.settings, r.assigned = mappingOf(pos{}, lastEntries(r.settings.members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
-			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
+			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
 		}
 		r.entry(text, at)
 	}
@@ -162,7 +153,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		if word, rest := cutWord(e.command); word == "-n" && r.cronie() {
 			e.quiet, e.commandAt, e.command = true, e.commandAt.moved(len(e.command)-len(rest)), rest
 		}
-		command, input, found := cutInput(e.command, kind != configCrontab && r.host.Debian())
+		command, input, found := cutInput(e.command, kind != configCrontab && r.Machine.Debian())
 		if found && kind == configCrontab {
 			at := utf8.RuneCountInString(e.command[:len(e.command)-len(input)-1])
 			r.fail(e.commandAt.moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
@@ -179,7 +170,13 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		e.node, e.input = r.job(e, command), inputText(input)
 		jobs = append(jobs, *e)
 	}
-	return jobs, r.problems
+	return jobs, r.problems, nil
+}
+
+// withVariables returns a list of pairs in which the assigned variables are added or replaced.
+func withVariables(pairs *node, assigned []entry) *node {
+	all := slices.Concat(pairs.items, pairsOf(mappingOf(pos{}, assigned...)).items)
+	return &node{kind: list, items: lastByKey(all, func(pair *node) string { return pair.str("key") })}
 }
 
 func (r *crontabReader) fail(at pos, message, hint string) {
@@ -188,15 +185,15 @@ func (r *crontabReader) fail(at pos, message, hint string) {
 
 // noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
 func (r *crontabReader) noCommand(at pos, hint string) {
-	if r.kind == configCrontab || r.cronie() {
+	if r.Kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
-		r.add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
+		r.Out.add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
 	}
 }
 
 // cronie reports whether the file is one of the machine's crontabs, and follows the rules of cronie.
-func (r *crontabReader) cronie() bool { return r.kind != configCrontab && !r.host.Debian() }
+func (r *crontabReader) cronie() bool { return r.Kind != configCrontab && !r.Machine.Debian() }
 
 // isComment reports whether a line is blank or a comment.
 func isComment(line string) bool {
@@ -207,7 +204,7 @@ func isComment(line string) bool {
 // assign sets a variable for the entries below.
 func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 	if name == "" {
-		r.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
+		r.Out.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
 		return
 	}
 	if isQuoted(value) {
@@ -215,8 +212,8 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 		valueAt = valueAt.moved(1)
 	}
 	if local := value == "" && r.cronie(); name == "CRON_TZ" && r.zoned() && !local {
-		if _, err := r.host.zone(value); err != nil {
-			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.host.zoneHint(value))
+		if !r.Machine.IsZone(value) {
+			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.Machine.ZoneHint(value))
 			return
 		}
 	}
@@ -226,7 +223,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 
 // zoned reports whether CRON_TZ sets the time zone of schedules. Debian's cron only passes it to the
 // commands.
-func (r *crontabReader) zoned() bool { return r.kind == configCrontab || !r.host.Debian() }
+func (r *crontabReader) zoned() bool { return r.Kind == configCrontab || !r.Machine.Debian() }
 
 // entry reads the schedule of a line.
 func (r *crontabReader) entry(text string, at pos) {
@@ -251,10 +248,7 @@ func (r *crontabReader) entry(text string, at pos) {
 
 // job builds the job node of an entry.
 func (r *crontabReader) job(e *crontabEntry, command string) *node {
-	name := filepath.Base(r.src.path) + ":" + strconv.Itoa(int(e.at.line))
-	if r.kind != configCrontab {
-		name = machineJobName(r.src.path, strconv.Itoa(int(e.at.line)))
-	}
+	name := r.JobName(int(e.at.line))
 	r.adviseEntry(name, e)
 	n := mappingOf(e.at,
 		textEntry("name", e.at, name),

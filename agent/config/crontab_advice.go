@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -17,58 +16,53 @@ var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 // adviseVariable warns about variables with surprising behaviour.
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	switch {
-	case name == "MAILTO" && value != "" && r.kind == configCrontab && !r.host.HasSendmail():
-		r.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
+	case name == "MAILTO" && value != "" && r.Kind == configCrontab && !r.Machine.HasSendmail():
+		r.Out.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
 	case name == "CRON_TZ" && !r.zoned():
-		r.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
+		r.Out.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
 			"to use another time zone, write the job in a YAML or HCL file with the key timezone")
 	case name == "RANDOM_DELAY" && value != "0" && value != "":
-		r.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its scheduled time", "give the entries different minutes")
+		r.Out.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its scheduled time", "give the entries different minutes")
 	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference().MatchString(value):
 		hint := "write the full path"
 		if name == "PATH" {
 			hint = "write the whole list: PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 		}
-		r.warn(at, "", "variables, commands and ~ are not expanded in the value of "+name+": as in cron, the value is passed literally", hint)
+		r.Out.warn(at, "", "variables, commands and ~ are not expanded in the value of "+name+": as in cron, the value is passed literally", hint)
 	}
 }
 
 // adviseEntry adds warnings and notes about surprising behaviour of an entry.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
-	or, err := r.schedules.parse(e.schedule, e.dayMatch)
+	or, err := r.ParseSchedule(e.schedule, e.dayMatch)
 	if err != nil {
 		return // reported with the job
 	}
-	r.inJob = job
-	if r.kind == configCrontab {
+	r.Out.inJob = job
+	if r.Kind == configCrontab {
 		r.noteDays(e, or)
 		r.checkZone(e)
 	}
 	r.adviseTZ(e)
 	r.adviseCommand(e)
-	r.inJob = ""
+	r.Out.inJob = ""
 }
 
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
-	if and, err := r.schedules.parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
+	if and, err := r.ParseSchedule(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
+		r.Out.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
 			"to require both day fields to match, write the job in a YAML or HCL file")
 	}
 }
 
-// checkZone marks an entry that runs in UTC, whereas cron would use the machine's zone. All entries of a file are
-// reported at the same position, because one line corrects them all.
+// checkZone passes an entry to Options.InUTC if its times depend on a zone that the file does not set.
 func (r *crontabReader) checkZone(e *crontabEntry) {
-	if r.otherZone == "" || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
+	if r.InUTC == nil || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	r.firstInUTC = cmp.Or(r.firstInUTC, e.at)
-	r.ambiguities.mark(r.collector, ambiguity{
-		at: r.firstInUTC, key: "schedule", owner: r.src.path, value: e.schedule + "\n" + e.command,
-		message: "without CRON_TZ, this crontab uses UTC, but cron would use the machine's zone, " + r.otherZone,
-		hint:    "to keep these times, add the line CRON_TZ=UTC above this entry; for the times of cron, add CRON_TZ=" + r.otherZone,
-	})
+	r.InUTC(r.firstInUTC, e.schedule+"\n"+e.command)
 }
 
 // zoned reports whether a schedule depends on the time zone.
@@ -91,14 +85,13 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 		return
 	}
 	zone, name := "UTC", strings.TrimPrefix(tz.text, ":")
-	if r.kind != configCrontab {
-		loc, _ := r.host.localZone()
-		zone = cmp.Or(loc, time.Local).String()
+	if r.Kind != configCrontab {
+		zone = r.Machine.ZoneName()
 	}
-	if _, err := r.host.zone(name); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
+	if !r.Machine.IsZone(name) || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
-	r.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
+	r.Out.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
 		"to schedule in "+name+", write CRON_TZ="+name)
 }
 
@@ -108,15 +101,15 @@ var bsdOptions = lazyregexp.New(`^-[nqs]+$`)
 // adviseCommand warns of BSD cron options and of a trailing backslash.
 func (r *crontabReader) adviseCommand(e *crontabEntry) {
 	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
-		r.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
+		r.Out.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
 			"remove it")
 	}
-	if word, _ := cutWord(e.command); r.kind == userCrontab && isTimeField(word) {
-		r.warn(e.commandAt, "command", "cron has five time fields: "+quote(word)+" is run as the first word of the command",
+	if word, _ := cutWord(e.command); r.Kind == userCrontab && isTimeField(word) {
+		r.Out.warn(e.commandAt, "command", "cron has five time fields: "+quote(word)+" is run as the first word of the command",
 			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
-		r.warn(e.commandAt.moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
+		r.Out.warn(e.commandAt.moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
 			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }
@@ -126,8 +119,8 @@ const inputKey = "input"
 
 // notePercentOnAlpine notes an unescaped % on Alpine, whose own cron passes the character to the shell.
 func (r *crontabReader) notePercentOnAlpine(e *crontabEntry) {
-	if len(r.host.Glob("/etc/alpine-release")) > 0 {
-		r.note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
+	if len(r.Machine.Glob("/etc/alpine-release")) > 0 {
+		r.Out.note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
 			`write \% for a literal %`)
 	}
 }

@@ -61,9 +61,9 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 	for i, text := range fields {
 		v, ok := r.readField(i, text, e.command)
 		if i == cronMonthDay || i == cronWeekday {
-			both = both || text[0] == '*' || anyDay(text) && (!ok || r.kind == configCrontab)
+			both = both || text[0] == '*' || anyDay(text) && (!ok || r.Kind == configCrontab)
 		}
-		if !ok || !v.different || r.kind == configCrontab && (v.backwards || r.acceptsField(i, text)) {
+		if !ok || !v.different || r.Kind == configCrontab && (v.backwards || r.acceptsField(i, text)) {
 			continue
 		}
 		fields[i], changed = listValues(v.set), true
@@ -72,7 +72,7 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 			if v.set == 0 {
 				meaning = "matches nothing"
 			}
-			r.warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+quote(text)+" "+meaning+": "+v.why, v.hint)
+			r.Out.warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+quote(text)+" "+meaning+": "+v.why, v.hint)
 		}
 	}
 	if !changed {
@@ -96,7 +96,7 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 func (r *crontabReader) acceptsField(i int, text string) bool {
 	fields := slices.Repeat([]string{"*"}, len(cronFields))
 	fields[i] = text
-	_, err := r.schedules.parse(strings.Join(fields, " "), schedule.DayMatchOr)
+	_, err := r.ParseSchedule(strings.Join(fields, " "), schedule.DayMatchOr)
 	return err == nil
 }
 
@@ -137,7 +137,7 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 		}
 		if rest = rest[len(item):]; rest != "" && rest[0] != ',' {
 			unfinished := step == "" && (rest[0] == '/' || rest[0] == '-' && to == "" && from != "*")
-			if r.kind == configCrontab || r.cronie() || unfinished {
+			if r.Kind == configCrontab || r.cronie() || unfinished {
 				return v, false
 			}
 			v.differs("Debian's cron ignores "+quote(rest), "remove that part, or write the job in a YAML or HCL file")
@@ -210,7 +210,7 @@ func (v *cronValues) addRandom(f *cronField, from, to string, seed int) bool {
 // seed returns the random number of an item. cronie draws a new one whenever it reads the file. A hash
 // cannot repeat or skip a firing at a reload.
 func (r *crontabReader) seed(field, item int, command string) int {
-	host, _ := r.host.Hostname() // without a name, machines only get the same times
+	host, _ := r.Machine.Hostname() // without a name, machines only get the same times
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(strings.Join([]string{strconv.Itoa(field), strconv.Itoa(item), host, r.src.path, command}, "\x00"))) // never fails
 	return int(h.Sum32() >> 8)

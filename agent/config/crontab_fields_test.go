@@ -32,6 +32,7 @@ func TestSchedulesAsInCron(t *testing.T) {
 		warns         bool
 	}
 	const or, and = schedule.DayMatchOr, schedule.DayMatchAnd
+	const never = "0 0 31 2 *"
 	for text, rows := range map[string][]row{
 		"*/60 * * * *":                           {{"dcf", "0 * * * *", or, true}},
 		"0-59/60 5-23/99999999999 * * *":         {{"dcf", "0 5 * * *", or, true}},
@@ -39,14 +40,14 @@ func TestSchedulesAsInCron(t *testing.T) {
 		"0 0 */60 * mon":                         {{"dcf", "0 0 1 * mon", and, true}},
 		"0 0 13 * */8":                           {{"dcf", "0 0 13 * sun", and, true}},
 		"0 0 1-31/60 * mon":                      {{"dcf", "0 0 1 * mon", or, true}},
-		"0 22-6 * * *":                           {{"dc", neverFires, or, true}},
+		"0 22-6 * * *":                           {{"dc", never, or, true}},
 		"0 22-6,12 * Nov-Feb,JUN *":              {{"dc", "0 12 * 6 *", or, true}},
-		"0 0 * * fri-mon":                        {{"dc", neverFires, or, true}},
+		"0 0 * * fri-mon":                        {{"dc", never, or, true}},
 		"0 0 15 * fri-mon":                       {{"dc", "0 0 15 * *", or, true}},
 		"0 0 20-10 * 5-7":                        {{"dc", "0 0 * * 0,5,6", or, true}},
-		"0 0 20-10 * 5-1":                        {{"dc", neverFires, or, true}},
-		"0 0 * * sat-sun":                        {{"d", neverFires, or, true}, {"cf", "0 0 * * 6,0", or, false}},
-		"0 0 * * 1-0":                            {{"d", neverFires, or, true}, {"cf", "0 0 * * *", or, false}},
+		"0 0 20-10 * 5-1":                        {{"dc", never, or, true}},
+		"0 0 * * sat-sun":                        {{"d", never, or, true}, {"cf", "0 0 * * 6,0", or, false}},
+		"0 0 * * 1-0":                            {{"d", never, or, true}, {"cf", "0 0 * * *", or, false}},
 		"0 0 * * 0-0":                            {{"dc", "0 0 * * 0", or, false}, {"f", "0 0 * * *", or, true}},
 		"0 0 2,*/10 * mon":                       {{"dc", "0 0 1,2,11,21,31 * mon", or, false}, {"f", "0 0 2,*/10 * mon", or, false}},
 		"0 0 * * 5#2":                            {{"d", "0 0 * * 5", or, true}, {"cf", "0 0 * * 5#2", or, false}},

@@ -152,14 +152,14 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	m.addAll(problems)
 	var jobs []rawJob
 	for _, e := range entries {
-		before := m.errors
-		if job := m.entryJob(e, account, root); m.errors == before {
+		before := m.ErrorCount()
+		if job := m.entryJob(e, account, root); m.ErrorCount() == before {
 			jobs = append(jobs, job)
 		}
 	}
 	found := *m.collector
 	*m.collector = outer
-	for _, d := range found.list {
+	for _, d := range found.Kept() {
 		if d.Severity != Note {
 			d.Ignored = d.Ignored || d.Severity == Error
 			d.Severity = Warning
@@ -169,8 +169,8 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 			m.add(d.at, d)
 		}
 	}
-	if found.errors > 0 && m.host.Debian() {
-		m.ignore(path, "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", correctionHint(found.list.Errors()[0]))
+	if found.ErrorCount() > 0 && m.host.Debian() {
+		m.ignore(path, "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", correctionHint(found.Kept().Errors()[0]))
 		return
 	}
 	m.jobs = append(m.jobs, jobs...)
@@ -223,8 +223,6 @@ func (l *loader) formerCrontabAccounts(top *node) map[string]uint32 {
 const (
 	crontabMaxSize  = 4 << 20    // bytes
 	crontabMaxLines = 10_000 + 3 // the command crontab adds a header
-	// crontabMaxInherited limits the variables of all entries together, because each has its own copy.
-	crontabMaxInherited = 200_000
 )
 
 // unusable returns the error for a crontab that is rejected as a whole.

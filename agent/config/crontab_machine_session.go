@@ -49,8 +49,8 @@ func (m *machineCrontabs) sessionVariables() (vars []entry) {
 		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if m := crontabAssignment().FindStringSubmatch(line); m != nil && m[1] != "" {
-				vars = append(vars, textEntry(m[1], pos{}, strings.Trim(m[2], `"'`)))
+			if variable, value, _ := cutAssignment(line); variable != "" {
+				vars = append(vars, textEntry(variable, pos{}, strings.Trim(value, `"'`)))
 			}
 		}
 	}

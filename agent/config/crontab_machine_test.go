@@ -354,7 +354,7 @@ func TestDefaultsThatMissCrontabEntries(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := directoryWith(t, map[string]string{"crontab": "17 * * * * alice true\n", "cron.d/empty": "", "users/alice": ""})
 			cfg, diags := loadMachine(t, dir, berlinRoot, c.text+"\njobs: []")
-			if len(diags) != c.notes || len(diags.only(Note)) != c.notes {
+			if len(diags) != c.notes || len(diags.Notes()) != c.notes {
 				t.Errorf("want %d notes: %v", c.notes, diags)
 			}
 			if plain, _ := loadMachine(t, dir, berlinRoot, ""); cfg.JobSetID != plain.JobSetID {

@@ -27,7 +27,7 @@ type override struct {
 // applyOverrides applies crontabs.overrides to the entries, which must have their final names.
 func (m *machineCrontabs) applyOverrides(section *node) {
 	overrides := m.readOverrides(section)
-	if len(overrides) == 0 || m.errors > 0 { // an invalid value would be reported again for each entry
+	if len(overrides) == 0 || m.ErrorCount() > 0 { // an invalid value would be reported again for each entry
 		return
 	}
 	settings := map[string]*node{} // by job name

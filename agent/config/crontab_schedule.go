@@ -25,39 +25,9 @@ var likeTimeField = lazyregexp.New(`(?i)^(?:[0-9*?~]|(?:` + timeNames + `|l|lw)(
 // letters matches a program name or a misspelt day name. Both are safe to show.
 var letters = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
 
-// shownEntry returns how much of a crontab's line messages may show: the schedule, and the
-// word after it if that can only be a program or an account. Commands may hold passwords.
-func shownEntry(line string) string {
-	begin := strings.TrimLeft(line, " \t-")
-	rest := begin
-	if strings.HasPrefix(rest, "@") {
-		_, rest = cutWord(rest)
-	} else {
-		for {
-			word, after := cutWord(rest)
-			if !likeTimeField().MatchString(word) {
-				break
-			}
-			rest = after
-		}
-	}
-	word, after := cutWord(rest)
-	if rest == begin || rest == "" || after == "" && plainWords().MatchString(word) {
-		return line
-	}
-	shown := line[:len(line)-len(rest)]
-	if plainWords().MatchString(word) {
-		shown += word + " "
-	}
-	return shown + "…"
-}
-
-// plainWords matches words that hold no secret: names of programs and accounts.
-var plainWords = lazyregexp.New(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
-
 // beginsCommand reports whether cron accepts a word after the schedule that looks like a time field.
 func (r *crontabReader) beginsCommand(word string) bool {
-	return r.kind == userCrontab && word[0] != '*' || r.kind == systemCrontab && r.isLogin(word)
+	return r.Kind == userCrontab && word[0] != '*' || r.Kind == systemCrontab && r.Machine.IsLogin(word)
 }
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
@@ -112,9 +82,9 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		}
 	}
 	switch {
-	case more == 0, more == 2 && r.kind == configCrontab:
+	case more == 0, more == 2 && r.Kind == configCrontab:
 		return strings.TrimRight(text[:len(text)-len(rest)], " \t"), rest, true
-	case r.kind != configCrontab:
+	case r.Kind != configCrontab:
 		r.fail(at, strconv.Itoa(5+more)+" time fields: cron has five", "for seconds or a year, write the job in a YAML or HCL file")
 	default:
 		r.fail(at, strconv.Itoa(5+more)+" time fields: a crontab has five, or seven that begin with the seconds and end with the year",

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // userName matches account names, including forms such as Debian-exim and first.last.
@@ -53,20 +52,20 @@ func (r *crontabReader) detectUsers() {
 		if found[aUser] == 0 {
 			e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first == maybeUser })]
 			word, _ := cutWord(e.command)
-			r.note(e.commandAt, "user", quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
+			r.Out.note(e.commandAt, "user", quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
 				"if it is a program, write its absolute path")
 		}
 		r.takeUsers(aProgram)
 	case found[aUser] == 0: // some entries certainly have no user column, so assume that none has
 		for _, e := range r.entries {
 			if word, _ := cutWord(e.command); e.first == maybeUser {
-				r.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
+				r.Out.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}
 	default:
 		e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first < maybeUser })]
-		r.warn(e.commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
+		r.Out.warn(e.commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
 			"write the account between the time fields and the command in all entries, or in none")
 		r.takeUsers(maybeUser)
 	}
@@ -87,10 +86,10 @@ func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
 	next, _ := cutWord(rest)
 	commandFollows := next == "cd" || next == "[" || next == "[["
 	switch {
-	case commandFollows && r.isLogin(word):
-		r.warn(e.commandAt, "user", message, hint)
-	case r.isLocalLogin(word): // Most entries get here, and must not wait for a directory.
-		r.note(e.commandAt, "user", message, hint)
+	case commandFollows && r.Machine.IsLogin(word):
+		r.Out.warn(e.commandAt, "user", message, hint)
+	case r.Machine.IsLocalLogin(word): // Most entries get here, and must not wait for a directory.
+		r.Out.note(e.commandAt, "user", message, hint)
 	}
 }
 
@@ -111,7 +110,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if knownUser().MatchString(word) {
 		return maybeUser
 	}
-	if as, _ := r.host.lookupUser(&jobspec.Identity{Name: word}); as.UID != nil {
+	if r.Machine.HasAccount(word) {
 		return maybeUser
 	}
 	// The word is neither a local program nor an account. If a command follows, it is probably an account.
@@ -133,11 +132,11 @@ func (r *crontabReader) mayBeProgram(e *crontabEntry, word string) bool {
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
 	for _, dir := range filepath.SplitList(e.settings.str("PATH")) {
-		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.host.Executable(filepath.Join(dir, word)) {
+		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.Machine.Executable(filepath.Join(dir, word)) {
 			return true
 		}
 	}
-	return r.host.Executable(word)
+	return r.Machine.Executable(word)
 }
 
 // takeUsers splits the user column off the entries whose first word is at least as likely an account as least.
@@ -148,7 +147,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		switch {
 		case e.first < least:
 			kept = append(kept, e)
-		case !userName().MatchString(word) && !(r.kind == systemCrontab && r.isLogin(word)):
+		case !userName().MatchString(word) && !(r.Kind == systemCrontab && r.Machine.IsLogin(word)):
 			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
 			r.noCommand(e.commandAt, quote(word)+" is read as the account: write five time fields, the account and the command")
@@ -160,18 +159,6 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		}
 	}
 	r.entries = kept
-}
-
-// isLogin reports whether an account has this name. Directory services have names such as bob@example.org.
-func (r *crontabReader) isLogin(word string) bool {
-	as, _ := r.host.lookupUser(&jobspec.Identity{Name: word})
-	return as.Login == word
-}
-
-// isLocalLogin is isLogin for the accounts in /etc/passwd.
-func (r *crontabReader) isLocalLogin(word string) bool {
-	as, _ := r.host.localUsers.get(word, func(word string) (Account, error) { return r.host.LookupUser(word, LocalFilesOnly) })
-	return as.Login == word
 }
 
 func isPOSIXShell(shell string) bool {

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/internal/lists"
+
 	"cmp"
 	"math"
 	"reflect"
@@ -31,8 +33,8 @@ type decoder struct {
 // A value with problems is read again, because they are counted for each job.
 func shared[T any](d *decoder, n *node, read func() *T) *T {
 	v, known := d.values[n].(*T)
-	if problems := d.added; !known {
-		if v = read(); d.added == problems {
+	if problems := d.Count(); !known {
+		if v = read(); d.Count() == problems {
 			d.values[n] = v
 		}
 	}
@@ -257,3 +259,6 @@ func seconds(s float64) time.Duration {
 
 // number renders a number of seconds or a factor for messages, shortest form.
 func number(f float64) string { return strconv.FormatFloat(f, 'g', -1, 64) }
+
+// texts returns the text of each node. The result is never nil.
+func texts(nodes []*node) []string { return lists.Map(nodes, func(n *node) string { return n.text }) }

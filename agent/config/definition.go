@@ -186,7 +186,7 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 		*l.sources.Alerts = l.describeAlerts(all)
 	}
 	l.jobs.read(jobs)
-	if l.errors > 0 {
+	if l.ErrorCount() > 0 {
 		return nil, l.result(pos{})
 	}
 	list := make([]Definition, len(jobs))
@@ -273,7 +273,7 @@ func (d *Definition) overridesImplied(path string) bool {
 func (d *Definition) add(key, text string, hidden bool) {
 	s := Setting{Key: key, Text: text}
 	if hidden {
-		s.Text = string(mask)
+		s.Text = Masked
 	} else {
 		s.Text = sensitive.WithoutLogin(text)
 	}

@@ -2,13 +2,11 @@ package config
 
 import (
 	"bufio"
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/internal/lists"
 )
@@ -41,9 +39,17 @@ type Diagnostic struct {
 	// More counts further jobs with the same problem at the same position, typically in their defaults.
 	More int `json:"more,omitempty"`
 
-	caret  int  // characters of Source before the caret; -1: none
-	hidden bool // show nothing of the line
-	at     pos  // until the excerpts are made
+	// hidden means that nothing of the line may be shown.
+	hidden bool `json:"-"`
+	// at is the position of the problem until Collector.Result has made the excerpts.
+	at pos `json:"-"`
+
+	caret int // characters of Source before the caret; -1: none
+}
+
+// syntaxError returns an error that prevents a file from being parsed.
+func syntaxError(at pos, message, hint string) Diagnostic {
+	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at}
 }
 
 // Position returns file:line:column, as far as known.
@@ -88,6 +94,11 @@ func (d Diagnostic) prefix() string {
 // they were read, then those of jobs and sections.
 type Diagnostics []Diagnostic
 
+// syntaxDiagnostics returns a list of one syntax error.
+func syntaxDiagnostics(at pos, message, hint string) Diagnostics {
+	return Diagnostics{syntaxError(at, message, hint)}
+}
+
 // HasErrors reports whether the configuration was rejected.
 func (ds Diagnostics) HasErrors() bool {
 	return slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Severity == Error })
@@ -98,6 +109,14 @@ func (ds Diagnostics) Errors() Diagnostics { return ds.only(Error) }
 
 // Warnings returns only the warnings.
 func (ds Diagnostics) Warnings() Diagnostics { return ds.only(Warning) }
+
+// Notes returns only the notes.
+func (ds Diagnostics) Notes() Diagnostics { return ds.only(Note) }
+
+// LeftOut returns the notes about something that is not in effect, such as a file that nothing includes.
+func (ds Diagnostics) LeftOut() Diagnostics {
+	return slices.DeleteFunc(slices.Clone(ds), func(d Diagnostic) bool { return d.Severity != Note || !d.Ignored })
+}
 
 func (ds Diagnostics) only(s Severity) Diagnostics {
 	var out Diagnostics
@@ -143,201 +162,4 @@ func padding(line string, n int) string {
 		}
 		return ' '
 	}, string([]rune(line + strings.Repeat(" ", n))[:n]))
-}
-
-// maxDiagnostics limits how many problems of each severity one load keeps: a file
-// can have millions.
-const maxDiagnostics = 1000
-
-// maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
-// whole line, which may be a whole generated file. Further problems in it have no excerpt.
-const maxMasked = 10 * maxLineText
-
-// collector gathers diagnostics, and merges those that differ only in the job.
-type collector struct {
-	list      Diagnostics
-	seen      map[seenKey]int
-	kept      map[Severity]int // in list
-	dropped   map[Severity]int // beyond maxDiagnostics
-	added     int              // calls of add
-	errors    int              // including merged and dropped ones
-	ambiguous int              // the errors that are about ambiguities
-	inJob     string           // name of the job that is being read
-
-	familyOf map[string]string        // the name of the definition with forEach, for each of its jobs
-	reported map[familyKey]Diagnostic // see messageInFamily
-
-	// newSetting is the first setting that olderRelease cannot load. It is "" unless olderRelease is set.
-	olderRelease, newSetting string
-
-	full     bool // a limit was exceeded: nothing more is read
-	compared int  // names that suggest has compared
-}
-
-func newCollector() *collector {
-	return &collector{seen: map[seenKey]int{}, kept: map[Severity]int{}, dropped: map[Severity]int{},
-		familyOf: map[string]string{}, reported: map[familyKey]Diagnostic{}}
-}
-
-// dropsErrors reports whether further errors are only counted, so that they need no hints.
-func (c *collector) dropsErrors() bool { return c.kept[Error] >= maxDiagnostics }
-
-type seenKey struct {
-	file         string
-	line, column int
-	message      string
-	severity     Severity
-}
-
-type familyKey struct {
-	at          pos
-	family, key string
-	severity    Severity
-}
-
-// messageInFamily returns the message under which a problem is counted. A message can contain the value of forEach, so a
-// job takes the message that an earlier job of its definition had at the same place.
-func (c *collector) messageInFamily(at pos, d Diagnostic) string {
-	key := familyKey{at, c.familyOf[d.Job], d.Key, d.Severity}
-	if key.family == "" {
-		return d.Message
-	}
-	first, known := c.reported[key]
-	if !known {
-		c.reported[key] = d
-	}
-	if _, alreadySeen := c.seen[seenKey{d.File, d.Line, d.Column, d.Message, d.Severity}]; alreadySeen || !known || first.Job == d.Job {
-		return d.Message
-	}
-	return first.Message
-}
-
-// add records one problem at a position.
-func (c *collector) add(at pos, d Diagnostic) {
-	if at.src != nil {
-		d.File, d.Line, d.Column = at.src.name, int(at.line), int(at.column)
-	}
-	if d.Job == "" && at.line > 0 {
-		d.Job = c.inJob
-	}
-	c.added++
-	if d.Severity == Error {
-		c.errors++
-	}
-	key := seenKey{d.File, d.Line, d.Column, c.messageInFamily(at, d), d.Severity}
-	if i, ok := c.seen[key]; ok {
-		if d.Job != "" && d.Job != c.list[i].Job {
-			c.list[i].More++
-		}
-		c.list[i].Ignored = c.list[i].Ignored || d.Ignored
-		return
-	}
-	if c.kept[d.Severity] >= maxDiagnostics {
-		c.dropped[d.Severity]++
-		return
-	}
-	c.kept[d.Severity]++
-	d.caret, d.at = -1, at
-	c.seen[key] = len(c.list)
-	c.list = append(c.list, d)
-}
-
-func (c *collector) fail(at pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
-}
-
-// failHidden reports a problem in a line that may hold a secret, and does not show the line.
-func (c *collector) failHidden(at pos, key, message string) {
-	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
-}
-
-func (c *collector) warn(at pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
-}
-
-func (c *collector) note(at pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
-}
-
-// noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
-func (c *collector) noEffect(parent *node, path, when, hint string, keys ...string) {
-	for _, key := range keys {
-		if n := parent.get(key); n != nil {
-			c.warn(n.pos, path+key, spell(n, key)+" has no effect "+when, hint)
-		}
-	}
-}
-
-// must reports that a value violates the constraint described by be.
-func (c *collector) must(n *node, key, be string) {
-	c.fail(n.pos, key, spell(n, lastKey(key))+" must be "+be+", not "+quote(n.text), "")
-}
-
-// exceeded rejects the configuration for its size. What follows is not read.
-func (c *collector) exceeded(src *source, message string) {
-	if !c.full {
-		c.full = true
-		c.fail(inFile(src.name), "", message, "run several agents, each with a subset of the jobs")
-	}
-}
-
-// addAll records the problems of a parser.
-func (c *collector) addAll(problems Diagnostics) {
-	for _, p := range problems {
-		c.add(p.at, p)
-	}
-}
-
-// result adds the source lines and sorts the diagnostics by file and line. Those of the cluster
-// section stay in the order of its rules, general ones first.
-func (c *collector) result(cluster pos) Diagnostics {
-	files := map[string]int{}
-	for _, d := range c.list {
-		files[d.File] = cmp.Or(files[d.File], len(files)+1)
-	}
-	masked := map[pos]int{} // bytes, by line
-	for i := range c.list {
-		d := &c.list[i]
-		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
-			d.Source, d.caret = line.src.excerpt(d.Line, d.Column)
-			masked[line] += len(line.src.line(d.Line))
-		}
-		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
-			d.Hint = hintInvisible(d.at.src.line(d.Line), d.Hint)
-		}
-		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
-	}
-	line := func(d *Diagnostic) int {
-		if strings.HasPrefix(d.Key, "cluster.") && cluster.src != nil && d.File == cluster.src.name {
-			return int(cluster.line)
-		}
-		return d.Line
-	}
-	slices.SortStableFunc(c.list, func(a, b Diagnostic) int {
-		return cmp.Or(cmp.Compare(files[a.File], files[b.File]), cmp.Compare(line(&a), line(&b)))
-	})
-	for _, severity := range []Severity{Note, Warning, Error} {
-		if n := c.dropped[severity]; n > 0 {
-			c.list = append(c.list, Diagnostic{Severity: severity, caret: -1, Message: fmt.Sprintf("%d more problems are not shown", n)})
-		}
-	}
-	return c.list
-}
-
-// quote returns text for a message: quoted, shortened, without control characters.
-func quote(text string) string {
-	const most = 60
-	if utf8.RuneCountInString(text) > most {
-		text = string([]rune(text)[:most]) + "…"
-	}
-	return strconv.Quote(text)
-}
-
-// firstFew lists the first few values for a message, and counts the others.
-func firstFew(values []string) string {
-	const most = 5
-	if more := len(values) - most; more > 0 {
-		values = append(values[:most:most], strconv.Itoa(more)+" more")
-	}
-	return andList(values)
 }

@@ -26,7 +26,7 @@ func (b *jobBuilder) environment() {
 		file = b.envFile(n)
 	}
 	b.job.SkippedVariables = file.skippedNames
-	items, problems := b.all.get("environment").elements(), b.added
+	items, problems := b.all.get("environment").elements(), b.Count()
 	sameFile := identical(file.vars, b.lastEnv.file.vars) && identical(file.idNames.names, b.lastEnv.file.idNames.names)
 	if sameFile && identical(items, b.lastEnv.list) {
 		b.job.Environment = b.lastEnv.vars
@@ -44,7 +44,7 @@ func (b *jobBuilder) environment() {
 	b.job.Implied.WrittenNames, b.job.Implied.LineNames = written, lines
 	b.job.Environment = lastByKey(vars, nameOfVariable)
 	// An environment with problems is not shared, because the problems are counted for each job.
-	if b.added == problems {
+	if b.Count() == problems {
 		b.lastEnv = sharedEnv{file, items, b.job.Environment, written, lines}
 	}
 	// This comes last, so that its note does not keep the jobs from sharing the environment.

@@ -131,7 +131,7 @@ func (x *exceptions) dates(n *node) exceptValue {
 	for _, item := range n.oneOrMany() {
 		switch {
 		case item.bad || item.kind != scalar:
-		case n.src.bundle != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
+		case bundleOf(n.src) != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
 			if name := within(x.collector, item, "except"); name != "" {
 				add(item, name)
 			}
@@ -156,7 +156,7 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 		x.disk.warnIfWritable(path)
 		return x.disk.content(path, readJobFile, schedule.MaxDateFile)
 	}
-	if b, name := n.src.bundle, path; b != nil {
+	if b, name := bundleOf(n.src), path; b != nil {
 		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }
 	}
 	if f, known := x.files[path]; known {

@@ -94,7 +94,7 @@ func derivedDefaults(j *jobspec.Job) map[string]string {
 func (x *explainer) add(path string, n *node, text string, hidden bool) {
 	v := Value{Key: path, Text: sensitive.WithoutLogin(text), Hidden: hidden}
 	if hidden {
-		v.Text = string(mask)
+		v.Text = Masked
 	}
 	if n != nil && n.src != nil {
 		v.Origin = Origin{n.src.name, int(n.line)}
@@ -163,3 +163,6 @@ func walk(path string, f *field, n *node, visit visitor) {
 		}
 	}
 }
+
+// fileLine returns file:line.
+func fileLine(at pos) string { return Origin{at.src.name, int(at.line)}.String() }

@@ -18,6 +18,9 @@ const (
 	maxConfigSize = 128 << 20 // bytes
 )
 
+// MaxFileSize is the limit of one file, in bytes. It is far above real use.
+const MaxFileSize = 32 << 20
+
 var tooManyJobs = "the configuration has more jobs than the limit of " + strconv.Itoa(MaxJobs)
 
 // fileReader reads files with their includes, and checks them against the schema.
@@ -124,7 +127,7 @@ func (r *fileReader) warnOfSkippedFiles() {
 func (r *fileReader) jobFiles() map[string]int {
 	counts := make(map[string]int)
 	for path, f := range r.files {
-		if f != nil && f.src.bundle == nil && (len(f.jobs) > 0 || f.isEmpty) {
+		if f != nil && bundleOf(f.src) == nil && (len(f.jobs) > 0 || f.isEmpty) {
 			counts[path] = len(f.jobs)
 		}
 	}
@@ -176,15 +179,16 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 		return nil
 	}
 	info, err := r.disk.stat(path)
-	src := &source{name: name, path: path, root: rootOf(path, include), text: text, public: err == nil && readableByAll(info) && !r.disk.portable}
+	public := err == nil && readableByAll(info) && !r.disk.portable
+	src := &source{name: name, path: path, text: text, info: &sourceInfo{root: rootOf(path, include), public: public}}
 	if r.refusesWritable(src) {
 		r.files[path] = nil
 		return nil
 	}
 	r.disk.warnIfWritable(path)
 	f := r.read(src)
-	if src.secretAt.line > 0 {
-		r.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
+	if infoOf(src).secretAt.line > 0 {
+		r.warn(infoOf(src).secretAt, "", "all users on this machine can read this file, and it contains a secret",
 			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.spell("fromFile"))
 	}
 	return f
@@ -230,7 +234,7 @@ func (r *fileReader) read(src *source) *file {
 	r.files[src.path] = f
 	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: r.crontab}
+	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: readHCL, crontabDialect: r.crontab}
 	root, problems := parsers[src.dialect](src)
 	unknown := func(e entry) bool { return fileKeys.writtenKey(e.key) == nil }
 	if len(problems) > 0 || root != nil && (root.kind != mapping || slices.ContainsFunc(root.entries, unknown)) {

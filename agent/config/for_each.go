@@ -232,7 +232,7 @@ func (x *expander) member(job rawJob, value *node) rawJob {
 		job.defaults = job.defaults.clone()
 		job.defaults.entries = slices.DeleteFunc(job.defaults.entries, func(e entry) bool { return e.key == "environment" })
 	}
-	x.familyOf[job.own.str("name")] = job.family.name
+	x.SetFamily(job.own.str("name"), job.family.name)
 	return job
 }
 

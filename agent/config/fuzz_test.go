@@ -1,10 +1,10 @@
 package config
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/lib/configseeds"
 )
 
 // fuzzLoad loads a text and checks that positions are within it, and that there is a config if and
@@ -51,49 +51,17 @@ func fuzzLoad(t *testing.T, name, text string) {
 	}
 }
 
-// addSeeds gives the fuzzer every case and every golden input of a language.
-func addSeeds(f *testing.F, extension string) {
-	paths, err := filepath.Glob("testdata/cases/*" + extension)
-	if err != nil {
-		f.Fatal(err)
-	}
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(string(text))
-	}
-	goldens, err := filepath.Glob("testdata/*.golden")
-	if err != nil {
-		f.Fatal(err)
-	}
-	for _, path := range goldens {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			f.Fatal(err)
-		}
-		for _, part := range strings.Split(string(text), "\n--- ")[1:] {
-			name, body, _ := strings.Cut(part, "\n")
-			body, _, _ = strings.Cut(body, "--->\n")
-			if strings.HasSuffix(name, extension) {
-				f.Add(body)
-			}
-		}
-	}
-}
-
 func FuzzYAML(f *testing.F) {
-	addSeeds(f, ".yaml")
+	configseeds.Add(f, "testdata", ".yaml")
 	f.Fuzz(func(t *testing.T, text string) { fuzzLoad(t, "fuzz.yaml", text) })
 }
 
 func FuzzHCL(f *testing.F) {
-	addSeeds(f, ".hcl")
+	configseeds.Add(f, "testdata", ".hcl")
 	f.Fuzz(func(t *testing.T, text string) { fuzzLoad(t, "fuzz.hcl", text) })
 }
 
 func FuzzCrontab(f *testing.F) {
-	addSeeds(f, ".crontab")
+	configseeds.Add(f, "testdata", ".crontab")
 	f.Fuzz(func(t *testing.T, text string) { fuzzLoad(t, "fuzz.crontab", text) })
 }

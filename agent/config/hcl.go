@@ -20,8 +20,11 @@ const maxHCLSize = 8 << 20
 // parseHCL reads one HCL file. It accepts only strings, numbers, lists, objects, and the functions env
 // and file for secrets. The template sequences ${ and %{ are rejected with a hint on escaping.
 //
+// schema describes the top level of the file. hides reports whether the text between two offsets may be a secret, which
+// messages must not quote.
+//
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
-func parseHCL(src *source) (*node, Diagnostics) {
+func parseHCL(src *source, schema *HCLKey, hides func(from, to int) bool) (*node, Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
 	src.text = bytes.ReplaceAll(unixLines(src.text), []byte("\r\n"), []byte("\n"))
 	if len(src.text) > maxHCLSize {
@@ -30,14 +33,14 @@ func parseHCL(src *source) (*node, Diagnostics) {
 	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
 		return nil, syntaxDiagnostics(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
-	ends, ps := splitHCL(src, hclPartSize)
+	ends, ps := splitHCL(src, schema, hclPartSize)
 	if ps == nil {
 		ps = checkText(src)
 	}
 	if ps != nil {
 		return nil, ps
 	}
-	c := hclConverter{treeBuilder{src: src, index: map[mappingKey]int{}}}
+	c := hclConverter{src: src, index: map[mappingKey]int{}, hides: hides}
 	root, start := mappingOf(pos{src, 1, 1}), 0
 	for _, end := range ends {
 		converted := c.problems // these do not stop the parser
@@ -47,7 +50,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 			return nil, c.problems
 		}
 		c.problems, start = converted, end
-		c.fill(root, body, fileKeys)
+		c.fill(root, body, schema)
 	}
 	return root, c.problems
 }
@@ -73,7 +76,10 @@ func (c *hclConverter) parse(start, end int) *hclsyntax.Body {
 }
 
 // hclConverter turns the syntax tree of an HCL file into nodes.
-type hclConverter struct{ treeBuilder }
+type hclConverter struct {
+	treeBuilder
+	hides func(from, to int) bool
+}
 
 func (c *hclConverter) pos(r hcl.Range) pos {
 	return c.src.position(min(r.Start.Byte, len(c.src.text)))
@@ -140,7 +146,7 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 	at := c.pos(first.Range)
 	body := strings.TrimSuffix(string(first.Bytes), "~")
 	text, _, _ := strings.Cut(c.textOf(hcl.RangeBetween(first.Range, tokens[end].Range)), "\n")
-	if c.src.hides(first.Range.Start.Byte, first.Range.Start.Byte+len(text)) || len(text) > 60 {
+	if c.hides(first.Range.Start.Byte, first.Range.Start.Byte+len(text)) || len(text) > 60 {
 		text = body + "…}"
 	}
 	c.fail(at, quote(text)+" is a template in HCL, and templates are not supported",
@@ -183,14 +189,14 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 }
 
 // body converts the body of a block to a mapping.
-func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
+func (c *hclConverter) body(body *hclsyntax.Body, f *HCLKey, at pos) *node {
 	out := mappingOf(at)
 	c.fill(out, body, f)
 	return out
 }
 
 // fill adds the attributes and blocks of a body to a mapping.
-func (c *hclConverter) fill(out *node, body *hclsyntax.Body, f *field) {
+func (c *hclConverter) fill(out *node, body *hclsyntax.Body, f *HCLKey) {
 	parts := make([]hclsyntax.Node, 0, len(body.Attributes)+len(body.Blocks))
 	for _, a := range body.Attributes {
 		parts = append(parts, a)
@@ -224,50 +230,50 @@ func (c *hclConverter) add(out *node, key string, at pos, value *node) {
 
 // attribute converts one name with its value. A secret's value may be a call of env or
 // file, which is what the keys fromEnvVar and fromFile are in YAML.
-func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression, f *field) (string, *node) {
-	if f.keyed { // The name is the label of an element.
-		return name, c.value(expr, f.elem)
+func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression, f *HCLKey) (string, *node) {
+	if f.Keyed { // The name is the label of an element.
+		return name, c.value(expr, f.Elem)
 	}
 	k := f.spelledKey(name, hclDialect)
 	if camel := f.spelledKey(name, yamlDialect); k == nil && camel != nil {
-		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.hclName+" in HCL", "")
+		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.HCLName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
 	switch {
-	case isCall && f.pairs:
+	case isCall && f.Pairs:
 		return name, c.source(call, at)
-	case f.pairs:
-		return name, c.value(expr, f.elem)
-	case isCall && k != nil && k.name == "value" && f.key("fromEnvVar") != nil:
+	case f.Pairs:
+		return name, c.value(expr, f.Elem)
+	case isCall && k != nil && k.Name == "value" && f.HasSources:
 		source := c.source(call, at).entries[0]
 		return source.key, source.value
-	case f.kind == freeMapKind && f.elem != nil:
-		return name, c.value(expr, f.elem)
+	case f.Form == FreeMapForm && f.Elem != nil:
+		return name, c.value(expr, f.Elem)
 	case k == nil: // free keys, or unknown ones
-		return name, c.value(expr, freeValue)
+		return name, c.value(expr, anyValue)
 	}
-	return k.name, c.value(expr, k)
+	return k.Name, c.value(expr, k)
 }
 
 // block converts a block: an element of a list, or a mapping.
-func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
+func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *HCLKey) {
 	at := c.pos(b.TypeRange)
 	labelAt := at // of the last label
 	for _, r := range b.LabelRanges {
 		labelAt = c.pos(r)
 	}
-	keys := f.writable()
-	i := slices.IndexFunc(keys, func(k *field) bool { return k.block == b.Type })
+	keys := f.Keys
+	i := slices.IndexFunc(keys, func(k *HCLKey) bool { return k.Block == b.Type })
 	switch {
-	case f.kind == anyKind || f.pairs: // free keys
+	case f.Form == AnyForm || f.Pairs: // free keys
 		inner := c.body(b.Body, f.listElem(), at)
 		for i, label := range slices.Backward(b.Labels) {
 			inner = mappingOf(at, entry{label, c.pos(b.LabelRanges[i]), inner})
 		}
 		c.add(out, b.Type, at, inner)
 		return
-	case f.kind == freeMapKind && f.elem != nil && len(b.Labels) == 0:
-		c.add(out, b.Type, at, c.body(b.Body, f.elem.compound(), at))
+	case f.Form == FreeMapForm && f.Elem != nil && len(b.Labels) == 0:
+		c.add(out, b.Type, at, c.body(b.Body, f.Elem.compound(), at))
 		return
 	case i < 0:
 		c.unknownBlock(b, f, labelAt)
@@ -275,70 +281,64 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	}
 	k, form := keys[i], keys[i].compound()
 	switch {
-	case k.label == "" && len(b.Labels) > 0:
+	case k.Label == "" && len(b.Labels) > 0:
 		c.fail(labelAt, "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
 		return
-	case k.label != "" && len(b.Labels) != 1:
-		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+snakeCase(k.label), "write "+b.Type+" \"...\" { ... }")
+	case k.Label != "" && len(b.Labels) != 1:
+		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+snakeCase(k.Label), "write "+b.Type+" \"...\" { ... }")
 		return
-	case k.kind == listKind && !k.pairs:
-		form = k.elem
+	case k.Form == ListForm && !k.Pairs:
+		form = k.Elem
 	}
 	value := c.body(b.Body, form, at)
 	switch {
-	case k.pairs:
+	case k.Pairs:
 		value = pairsOf(value)
-	case k.kind == listKind:
+	case k.Form == ListForm:
 		item := mappingOf(at)
-		if k.label != "" {
-			item.set(textEntry(k.label, labelAt, b.Labels[0]))
+		if k.Label != "" {
+			item.set(textEntry(k.Label, labelAt, b.Labels[0]))
 		}
 		for _, e := range value.entries {
 			c.add(item, e.key, e.pos, e.value)
 		}
-		if e := c.find(out, k.name); e != nil && e.value.kind == list {
+		if e := c.find(out, k.Name); e != nil && e.value.kind == list {
 			e.value.items = append(e.value.items, item)
 			return
 		}
 		value = &node{kind: list, pos: at, items: []*node{item}}
 	}
-	c.add(out, k.name, at, value)
+	c.add(out, k.Name, at, value)
 }
 
 // unknownBlock reports a block that the schema does not have.
-func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *field, labelAt pos) {
+func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt pos) {
 	name := b.Type
 	if known := f.spelledKey(name, hclDialect); known != nil {
-		hint := "write " + known.hclName + " = ..."
-		if known.block != "" {
-			hint = "write one block for each: " + known.block + " \"...\" { ... }"
+		hint := "write " + known.HCLName + " = ..."
+		if known.Block != "" {
+			hint = "write one block for each: " + known.Block + " \"...\" { ... }"
 		}
 		c.fail(labelAt, quote(name)+" is not a block type", hint)
 		return
 	}
-	var blocks []string
 	hint := ""
-	for _, k := range f.offered() {
-		if k.block != "" {
-			blocks = append(blocks, k.block)
-		}
-	}
-	if len(blocks) > 0 {
-		hint = didYouMean(name, blocks, "valid blocks: "+andList(blocks))
+	if len(f.Offered) > 0 {
+		hint = didYouMean(name, f.Offered, "valid blocks: "+andList(f.Offered))
 	}
 	c.fail(c.pos(b.TypeRange), "unknown block "+c.shown(b.TypeRange), hint)
 }
 
 // shown returns a text of the file for a message, masked if it may belong to a secret.
 func (c *hclConverter) shown(r hcl.Range) string {
-	if c.src.hides(r.Start.Byte, r.End.Byte) {
-		return quote(string(mask))
+	if c.hides(r.Start.Byte, r.End.Byte) {
+		return quote(Masked)
 	}
 	return quote(c.textOf(r))
 }
 
 // value converts an expression to a node for a key.
-func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
+func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *node {
 	at := c.pos(expr.Range())
 	text, ok := stringOf(expr)
 	switch e := expr.(type) {
@@ -355,7 +355,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	case *hclsyntax.ObjectConsExpr:
 		return c.object(e, k, at)
 	case *hclsyntax.FunctionCallExpr:
-		if k.kind == secretKind || k.listsSecrets() || k.bare != nil {
+		if k.TakesCall {
 			return c.source(e, at)
 		}
 		return c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")
@@ -366,27 +366,27 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	switch {
 	case !ok:
 		return c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
-	case k.kind == secretKind:
+	case k.Form == SecretForm:
 		return mappingOf(at, textEntry("value", at, text))
 	}
 	return &node{pos: at, text: text}
 }
 
-func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *field, at pos) *node {
+func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *HCLKey, at pos) *node {
 	out := &node{kind: list, pos: at, items: make([]*node, 0, len(e.Exprs))}
 	elem := k.listElem()
 	for _, item := range e.Exprs {
 		v := c.value(item, elem)
-		if v.kind == scalar && k.label != "" && len(elem.keys) == 1 {
+		if v.kind == scalar && k.LabelOnly {
 			// A block that has only a label can be written as a plain string.
-			v = mappingOf(v.pos, entry{k.label, v.pos, v})
+			v = mappingOf(v.pos, entry{k.Label, v.pos, v})
 		}
 		out.items = append(out.items, v)
 	}
 	return out
 }
 
-func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *node {
+func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at pos) *node {
 	out := mappingOf(at)
 	for _, item := range e.Items {
 		keyAt := c.pos(item.KeyExpr.Range())
@@ -398,7 +398,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *no
 		key, value := c.attribute(name, keyAt, item.ValueExpr, k.compound())
 		c.add(out, key, keyAt, value)
 	}
-	if k.pairs {
+	if k.Pairs {
 		return pairsOf(out)
 	}
 	return out
@@ -436,7 +436,7 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
 	case len(e.Args) != 1 || e.ExpandFinal:
 		value = c.fail(name, e.Name+" takes one string argument", "write "+e.Name+`("...")`)
 	default:
-		value = c.value(e.Args[0], freeValue)
+		value = c.value(e.Args[0], anyValue)
 	}
 	return mappingOf(at, entry{key, at, value})
 }

@@ -10,30 +10,32 @@ import (
 // Limits of HCL. The library has none: it keeps all tokens of its input, at several hundred bytes
 // each, and takes quadratic time for long numbers and for strings of many parts.
 const (
-	maxHCLTokens      = 250_000 // of one top-level block or attribute, or of one element of jobs
+	maxHCLTokens      = 250_000 // of one top-level block or attribute, or of one element of a long list
 	maxHCLString      = 1 << 20 // bytes of a string or a heredoc
 	maxHCLStringParts = 10_000  // its lines, $ and %
 	maxHCLNumber      = 1000    // bytes
-
-	hclPartSize = 64 << 10 // bytes from which a part ends after the current statement
 )
+
+// hclPartSize is the number of bytes from which a part of an HCL file ends after the current statement.
+const hclPartSize = 64 << 10
 
 // hclSplitter divides an HCL file into parts that can be parsed separately, and checks the limits
 // before the library sees the text. It only has to be exact for valid files.
 type hclSplitter struct {
 	src     *source
+	schema  *HCLKey
 	at      int // offset of the next byte
 	depth   int
 	tokens  int  // of the current statement; estimated
-	inJobs  bool // the statement is jobs = [...]
+	inLong  bool // the statement sets a key that has HCLKey.Long
 	stop    int  // if not 0, the file is invalid before this offset, and the rest is not examined
 	problem Diagnostics
 }
 
 // splitHCL returns the offsets at which the parts end, or the first limit that the file exceeds. A
 // part ends with the first statement that brings it to partSize bytes.
-func splitHCL(src *source, partSize int) (ends []int, _ Diagnostics) {
-	s := hclSplitter{src: src}
+func splitHCL(src *source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
+	s := hclSplitter{src: src, schema: schema}
 	for start := 0; s.at < len(src.text) && s.stop == 0 && s.problem == nil; {
 		if s.token(); s.depth == 0 && src.text[s.at-1] == '\n' && s.stop == 0 {
 			if s.tokens = 0; s.at-start >= partSize && s.at < len(src.text) {
@@ -83,7 +85,7 @@ func (s *hclSplitter) token() {
 			s.problem = syntaxDiagnostics(s.src.position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
-		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inJobs && s.src.text[start-1] != '{' {
+		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inLong && s.src.text[start-1] != '{' {
 			s.tokens = 1
 		}
 	case isWordByte(c):
@@ -106,7 +108,8 @@ func (s *hclSplitter) word(start int) {
 		s.at++
 	}
 	if s.tokens == 0 {
-		s.inJobs = string(text[start:s.at]) == "jobs"
+		key := s.schema.spelledKey(string(text[start:s.at]), hclDialect)
+		s.inLong = key != nil && key.Long
 	}
 	if number && s.at-start > maxHCLNumber {
 		s.exceeded(start, "put it in double quotes", "this number is longer than the limit of %d characters", maxHCLNumber)

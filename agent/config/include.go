@@ -30,7 +30,7 @@ func (r *fileReader) include(f *file, paths *node) {
 
 // includeFile reads the file that a value of include names. It returns nil if the path is not allowed.
 func (r *fileReader) includeFile(p *node) *file {
-	if p.src.bundle == nil {
+	if bundleOf(p.src) == nil {
 		if r.closesCycle(p, absolute(p.path())) {
 			return nil
 		}
@@ -40,12 +40,12 @@ func (r *fileReader) includeFile(p *node) *file {
 	if name == "" || r.closesCycle(p, bundledPath+name) {
 		return nil
 	}
-	return cmp.Or(r.openBundled(p.src.bundle, name, p), &file{})
+	return cmp.Or(r.openBundled(bundleOf(p.src), name, p), &file{})
 }
 
 // includeMatches reads the files that a pattern matches, except the one in which it is written.
 func (r *fileReader) includeMatches(pattern *node) (files []*file) {
-	if pattern.src.bundle != nil && within(r.collector, pattern, "include") == "" {
+	if bundleOf(pattern.src) != nil && within(r.collector, pattern, "include") == "" {
 		return nil
 	}
 	matches, err := r.expand(pattern, isIncludeOnly)

@@ -56,7 +56,7 @@ func (r *fileReader) expand(pattern *node, hidden func(name string) bool) ([]str
 func (r *fileReader) namesIn(dir *node) ([]string, error) {
 	var names []string
 	var err error
-	switch b := dir.src.bundle; {
+	switch b := bundleOf(dir.src); {
 	case b != nil && b.dirs != nil:
 		names, err = b.readDir(within(r.collector, dir, "include"))
 	case b != nil:

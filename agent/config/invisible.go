@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
+// invisibleHint is the hint for an invisible character.
 const invisibleHint = "replace it with a plain space, or remove it"
 
 // invisibleNames has the invisible characters that are common in copied text.

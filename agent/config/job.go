@@ -42,7 +42,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
 	b.job.Sensor = r.sensor
 	if b.bundled() {
-		b.job.Version = b.own.src.bundle.Version
+		b.job.Version = bundleOf(b.own.src).Version
 	}
 	b.readKeys()
 	if r.writtenCommand != nil {

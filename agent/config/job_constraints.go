@@ -39,7 +39,7 @@ func (b *jobBuilder) nodes() {
 	host, _ := b.host.Hostname() // an agent without a name does not start
 	name := cmp.Or(b.nodeName, host)
 	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
-	if b.job.Excluded && b.errors == 0 {
+	if b.job.Excluded && b.ErrorCount() == 0 {
 		b.warn(n.pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }

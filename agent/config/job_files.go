@@ -21,7 +21,7 @@ type fileProblem struct {
 // configuration that works. A starting agent has none, and would lose all jobs: it disables only this one, and only if
 // the job needs the file.
 func (b *jobBuilder) unusableFile(p fileProblem, needed bool) {
-	newVersion := b.bundled() && !b.own.src.bundle.WasInEffect
+	newVersion := b.bundled() && !bundleOf(b.own.src).WasInEffect
 	if !b.starting || newVersion {
 		b.fail(p.at, p.key, p.message, p.hint)
 		return

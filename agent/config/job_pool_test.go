@@ -38,7 +38,7 @@ func TestPoolKeysWithoutEffectAreNoted(t *testing.T) {
 			cfg, diags := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: testHost{}})
 			require.NotNil(t, cfg, "the configuration should load: %v", diags)
 			got := ""
-			for _, d := range diags.only(Note) {
+			for _, d := range diags.Notes() {
 				if d.Key == "distribution" || d.Key == "onFailure.retry.elsewhere" {
 					got += d.Message
 				}

@@ -71,7 +71,7 @@ func (jr *jobReader) read(raw []rawJob) {
 			if r.own.src.dialect == crontabDialect {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
-			if r.own.src.bundle != first.own.src.bundle {
+			if bundleOf(r.own.src) != bundleOf(first.own.src) {
 				hint = "define the job either in the host's configuration or in the applied files, not in both"
 			}
 			jr.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",

@@ -72,7 +72,7 @@ func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
 			}
 			files = append(slices.Clip(files), f)
 		}
-		dir, _ := b.own.src.nameOf(withText(b.own, ".")) // A file is within its own configuration directory.
+		dir, _ := nameOf(b.own.src, withText(b.own, ".")) // A file is within its own configuration directory.
 		return jobfiles.NewSet(dir, files), nil
 	})
 }
@@ -85,7 +85,7 @@ type shippedSet struct {
 
 // readScript checks the script in a set, and finds out how to run it.
 func (b *jobBuilder) readScript(set *jobfiles.Set, n *node) error {
-	name, _ := b.own.src.nameOf(n) // The file has been read.
+	name, _ := nameOf(b.own.src, n) // The file has been read.
 	text := set.File(name).Content
 	interpreter, extension := interpreterOf(text), strings.ToLower(path.Ext(name))
 	problem := &fileProblem{at: n.pos, key: "script"}

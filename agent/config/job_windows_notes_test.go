@@ -36,7 +36,7 @@ func TestSeveralLinesForCmdAreNoted(t *testing.T) {
 		`shell: pwsh, command: "cd data\ndump"`:    false,
 	} {
 		_, diags := Load(Sources{Inline: []Inline{{"a.yaml", "jobs: [{name: a, schedule: '@daily', " + keys + "}]"}}, Host: testHost{}})
-		got := strings.Contains(diags.only(Note).Error(), "only the first line")
+		got := strings.Contains(diags.Notes().Error(), "only the first line")
 		assert.Equal(t, want, got, "whether %s gets the note; diagnostics: %v", keys, diags)
 	}
 }

@@ -114,7 +114,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, root: absolute("."), text: []byte(in.Text)}))
+		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), info: &sourceInfo{root: absolute(".")}}))
 	}
 	for _, path := range l.sources.Files {
 		files = append(files, l.files.named(path))
@@ -226,7 +226,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	for _, f := range l.applied(all) {
 		visit(f)
 	}
-	if l.errors == l.ambiguous { // A file with other errors may have lost its jobs or its includes.
+	if l.ErrorCount() == l.ambiguous { // A file with other errors may have lost its jobs or its includes.
 		defaults.markUnused(l.decoder)
 	}
 	return l.files.expandForEach(jobs), all, crontabDefaults
@@ -281,7 +281,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	cfg.PatternDirs = l.disk.patternDirs
-	if l.errors > 0 {
+	if l.ErrorCount() > 0 {
 		return nil
 	}
 	if l.sources.CheckPaths {

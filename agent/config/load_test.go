@@ -565,20 +565,3 @@ func TestDataDirInTwoFiles(t *testing.T) {
 		assert.Equal(t, "/a", cfg.DataDir, "dataDir with %q", second)
 	}
 }
-
-// validate -strict fails on warnings, so notes must neither cause nor displace one.
-func TestManyNotesLeaveTheWarningsAlone(t *testing.T) {
-	for warnings := range 2 {
-		out := newCollector()
-		for i := range maxDiagnostics + 5 {
-			out.note(pos{}, "", fmt.Sprint("note ", i), "")
-		}
-		for range warnings {
-			out.warn(pos{}, "", "real", "")
-		}
-		ds := out.result(pos{})
-		if got := ds.Warnings().Reasons(); got != strings.Repeat("real", warnings) || ds[len(ds)-1].Error() != "note: 5 more problems are not shown" {
-			t.Errorf("the warnings are %q, and the last line is %v", got, ds[len(ds)-1])
-		}
-	}
-}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -16,10 +15,7 @@ import (
 // if the schema allows its key at that position and does not mark the key as secret. This file defines the rules, and
 // maskScanner applies them.
 
-// setenv matches a crontab line that sets a variable in the syntax of a shell.
-var setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-
-var mask = []rune("***")
+var mask = []rune(Masked)
 
 // showsValue reports whether a scalar that is written for the field may be quoted. f is nil for an unknown key.
 func (f *field) showsValue() bool {
@@ -94,9 +90,10 @@ func credentialAt(value string) int {
 type span struct{ from, to int }
 
 // hiddenFrom returns the hidden parts of a YAML or HCL file that end after an offset.
-func (s *source) hiddenFrom(offset int) []span {
+func hiddenFrom(src *source, offset int) []span {
+	s := infoOf(src)
 	if !s.scanned {
-		s.hidden = hiddenSpans(string(s.text), s.dialect)
+		s.hidden = hiddenSpans(string(src.text), src.dialect)
 		s.scanned = true
 	}
 	first := sort.Search(len(s.hidden), func(i int) bool { return s.hidden[i].to > offset })
@@ -104,13 +101,13 @@ func (s *source) hiddenFrom(offset int) []span {
 }
 
 // hides reports whether any text between two offsets of a YAML or HCL file may be a secret.
-func (s *source) hides(from, to int) bool {
-	spans := s.hiddenFrom(from)
+func hides(s *source, from, to int) bool {
+	spans := hiddenFrom(s, from)
 	return len(spans) > 0 && spans[0].from < to
 }
 
 // maskedLine returns a line in which possible secrets are replaced, and the new index of the character at caret.
-func (s *source) maskedLine(line, caret int) ([]rune, int) {
+func maskedLine(s *source, line, caret int) ([]rune, int) {
 	text := s.line(line)
 	var spans []span
 	if s.dialect == crontabDialect {
@@ -123,8 +120,8 @@ func (s *source) maskedLine(line, caret int) ([]rune, int) {
 		}
 		return maskSpans(text, spans, caret)
 	}
-	start := s.starts[line-1]
-	for _, hidden := range s.hiddenFrom(start) {
+	start := s.lineStart(line)
+	for _, hidden := range hiddenFrom(s, start) {
 		if hidden.from >= start+len(text) {
 			break
 		}
@@ -163,25 +160,6 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 		}
 	}
 	return append(out, []rune(text[done:])...), moved
-}
-
-// variableAt returns the offset of the value if a crontab line looks like an assignment, otherwise the
-// line's length. A separator after five time fields or a nickname is part of a command.
-func variableAt(text string) int {
-	if loc := setenv().FindStringIndex(text); loc != nil {
-		return loc[1]
-	}
-	i := strings.IndexAny(text, "=:")
-	if i < 0 {
-		return len(text)
-	}
-	fields := strings.Fields(text[:i])
-	isInCommand := len(fields) > 5 || (len(fields) > 1 && fields[0][0] == '@')
-	isTimeZone := len(fields) == 1 && fields[0] == "CRON_TZ"
-	if isInCommand || isTimeZone {
-		return len(text)
-	}
-	return len(text) - len(strings.TrimLeft(text[i+1:], " \t"))
 }
 
 // quoteURL returns an address for messages, with the user info of a URL masked.

@@ -97,7 +97,7 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	case p.Hooks != nil:
 		return p
 	case len(section.entries) == 0: // the default mail is turned off on purpose
-	case d.errors > 0: // the receiver may only be malformed
+	case d.ErrorCount() > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
 		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".notify",
 			"add a receiver there for the problems of hosts and of jobs that match no route")

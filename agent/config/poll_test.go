@@ -13,7 +13,7 @@ func notesAbout(t *testing.T, key, jobs string) (notes []string) {
 	cfg, diags := loadFiles(t, testHost{}, yamlFile("dataDir: /data\njobs: ["+jobs+"]"))
 	require.NotNil(t, cfg, "the configuration should load: %v", diags)
 	assert.Empty(t, diags.Warnings(), "warnings, which make validate -strict fail")
-	for _, d := range diags.only(Note) {
+	for _, d := range diags.Notes() {
 		if d.Key == key {
 			notes = append(notes, d.Job+": "+d.Message+"; "+d.Hint)
 		}

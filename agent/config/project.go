@@ -14,7 +14,7 @@ func (r *fileReader) setProject(n *node) {
 	switch {
 	case !clusterID().MatchString(n.text):
 		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")
-	case n.src.bundle == nil:
+	case bundleOf(n.src) == nil:
 	case r.project != nil && r.project.text != n.text:
 		r.fail(n.pos, "project", "another project is named at "+fileLine(r.project.pos), "all files in a directory must name the same project: remove one of the two settings")
 	default:

@@ -49,7 +49,7 @@ func (d *decoder) checkURL(key string, at pos, source Secret) {
 		problem.Message += " " + source.String()
 	}
 	// A secret that has changed since the files were applied must not keep the node from loading the jobs.
-	isApplied := at.src != nil && at.src.bundle != nil
+	isApplied := at.src != nil && bundleOf(at.src) != nil
 	if isExternal && isApplied && !d.trial {
 		problem.Severity = Warning
 	}

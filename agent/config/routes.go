@@ -102,7 +102,7 @@ func routeSelection(d *decoder, n *node, key string) Route {
 func readRoute(d *decoder, n *node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
-	if route.Hooks == nil && d.errors == 0 { // after an error, the receiver may only be malformed
+	if route.Hooks == nil && d.ErrorCount() == 0 { // after an error, the receiver may only be malformed
 		d.fail(n.pos, key+".report", "the route "+quote(route.Name)+" has no receiver", addReceiverHint)
 	}
 	return route

@@ -118,12 +118,6 @@ func TestLongIncludeCycle(t *testing.T) {
 	assert.NotContains(t, ds.Error(), "15.yaml", "the error should omit the middle of the cycle")
 }
 
-func TestDuplicatesInLongHCLMapping(t *testing.T) {
-	keys := numbered(2*scannedKeys, "A# = 1\n")
-	_, ds := loadFiles(t, testHost{}, goldenFile{"a.hcl", hclJob("environment = {\n" + keys + keys + "}")})
-	assert.Len(t, ds.Errors(), 2*scannedKeys, "each duplicate key should be an error")
-}
-
 func TestParametersLeaveSharedEnvironment(t *testing.T) {
 	cfg := mustLoad(t, testHost{}, yamlFile(`
 defaults: {environment: [{key: A, value: shared}]}

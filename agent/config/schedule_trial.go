@@ -23,10 +23,10 @@ type Given struct{ Key, Text string }
 func Try(given []Given, host Host) (*jobspec.Job, Diagnostics) {
 	l := newLoader(Sources{Host: host})
 	var job *jobspec.Job
-	if n := trialJob(l.collector, given); l.errors == 0 {
+	if n := trialJob(l.collector, given); l.ErrorCount() == 0 {
 		job = l.jobs.build(&rawJob{own: n})
 	}
-	if l.errors > 0 {
+	if l.ErrorCount() > 0 {
 		job = nil
 	}
 	return job, l.result(pos{})
@@ -37,7 +37,8 @@ func trialJob(out *collector, given []Given) *node {
 	job, fields := mappingOf(pos{}), mappingOf(pos{})
 	for _, g := range given {
 		// Each value is a separate source, so that an error can point into it. A schedule has no secret to scan for.
-		e := textEntry(g.Key, pos{&source{name: g.Key, path: g.Key, text: []byte(g.Text), scanned: true}, 1, 1}, g.Text)
+		src := &source{name: g.Key, path: g.Key, text: []byte(g.Text), info: &sourceInfo{scanned: true}}
+		e := textEntry(g.Key, pos{src, 1, 1}, g.Text)
 		switch {
 		case job.get(g.Key) != nil || fields.get(g.Key) != nil:
 			out.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")
@@ -60,7 +61,7 @@ func trialJob(out *collector, given []Given) *node {
 		out.fail(fields.pos, fields.entries[0].key, fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
 	case len(fields.entries) > 0:
 		job.set(entry{"schedule", fields.pos, fields})
-	case line == nil && out.errors == 0:
+	case line == nil && out.ErrorCount() == 0:
 		out.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
 	}
 	return job

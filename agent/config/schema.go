@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
-	"unicode"
 
 	"github.com/yacron2/yacron2/internal/lists"
 )
@@ -67,11 +65,12 @@ type field struct {
 	whole        bool // of durationKind: without fractions of a second
 	plain        bool // of secretKind: a string stands for a mapping with that value
 
-	short    []*field // of mapKind: the short keys that a file may write as well; see shortKeys
-	long     *field   // of a short key: the key that it stands for
-	longPath []string // and the path of that key, from the same mapping
-	bare     *field   // of mapKind: the key whose value may be written in place of the mapping
-	keyed    bool     // of listKind: a mapping may be written, whose keys are the labels of the elements
+	short     []*field  // of mapKind: the short keys that a file may write as well; see shortKeys
+	long      *field    // of a short key: the key that it stands for
+	longPath  []string  // and the path of that key, from the same mapping
+	asWritten *ShortKey // and what its values have in Node.WrittenAs
+	bare      *field    // of mapKind: the key whose value may be written in place of the mapping
+	keyed     bool      // of listKind: a mapping may be written, whose keys are the labels of the elements
 
 	info bool // the value is only shown to people, and does not affect what a job does
 
@@ -356,36 +355,6 @@ func (f *field) noun() string {
 		return "a duration in whole seconds, such as 15 or 2m"
 	}
 	return kindNames[f.kind].message
-}
-
-// orList joins values to "a, b or c".
-func orList(values []string) string { return joined(values, " or ") }
-
-// andList joins values to "a, b and c".
-func andList(values []string) string { return joined(values, " and ") }
-
-func joined(values []string, last string) string {
-	n := len(values) - 1
-	if n < 1 {
-		return strings.Join(values, "")
-	}
-	return strings.Join(values[:n], ", ") + last + values[n]
-}
-
-// snakeCase turns camelCase into snake_case; sessionTTL becomes session_ttl.
-func snakeCase(name string) string {
-	var b strings.Builder
-	runes := []rune(name)
-	for i, r := range runes {
-		if unicode.IsUpper(r) {
-			if i > 0 && !unicode.IsUpper(runes[i-1]) && runes[i-1] != '_' {
-				b.WriteByte('_')
-			}
-			r = unicode.ToLower(r)
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
 }
 
 func plural(list []string, one, many string) string {

@@ -16,10 +16,6 @@ func secretOf(n *node) Secret {
 	return Secret{Value: n.str("value"), FromFile: n.str("fromFile"), FromEnvVar: n.str("fromEnvVar")}
 }
 
-func isSecretSource(key string) bool {
-	return key == "value" || key == "fromFile" || key == "fromEnvVar"
-}
-
 // secretSources returns the keys that give a secret a source, and the position of the last one.
 func secretSources(n *node) (keys []string, last pos) {
 	for _, e := range n.entries {

@@ -50,7 +50,7 @@ type shippedItem struct {
 }
 
 // itemOf identifies a path or pattern. job is the file that defines the job.
-func itemOf(job *source, n *node) shippedItem { return shippedItem{n.src, job.root, n.text} }
+func itemOf(job *source, n *node) shippedItem { return shippedItem{n.src, infoOf(job).root, n.text} }
 
 // Error makes a fileProblem an error, so that the functions that read files can return it.
 func (p *fileProblem) Error() string { return p.message }
@@ -103,7 +103,7 @@ func (s *shipper) expanded(job *source, pattern *node) ([]string, error) {
 
 // matching returns the files of one path or pattern.
 func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err error) {
-	if _, err := job.nameOf(item); err != nil || !isPattern(item.text) {
+	if _, err := nameOf(job, item); err != nil || !isPattern(item.text) {
 		f, err := s.named(job, item, "files")
 		return []*jobfiles.File{f}, err
 	}
@@ -160,15 +160,15 @@ func problemWith(n *node, key string, err error) *fileProblem {
 
 // file reads the file that a value refers to.
 func (s *shipper) file(job *source, n *node) (*jobfiles.File, error) {
-	name, err := job.nameOf(n)
+	name, err := nameOf(job, n)
 	if err != nil {
 		return nil, err
 	}
-	return s.read.get(shippedName{job.bundle, job.root, name}, func(shippedName) (*jobfiles.File, error) {
-		if job.bundle == nil {
-			return s.hostFile(job.root, name)
+	return s.read.get(shippedName{bundleOf(job), infoOf(job).root, name}, func(shippedName) (*jobfiles.File, error) {
+		if bundleOf(job) == nil {
+			return s.hostFile(infoOf(job).root, name)
 		}
-		text, err := job.bundle.read(name, MaxBundleSize)
+		text, err := bundleOf(job).read(name, MaxBundleSize)
 		return jobfiles.NewFile(name, text), err
 	})
 }

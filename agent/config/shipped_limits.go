@@ -111,7 +111,7 @@ func (s *shipper) demands(jobs []rawJob) (all []demand) {
 	seen := map[shippedItem]bool{}
 	for _, r := range jobs {
 		job := r.own.src
-		if job == nil || job.bundle != nil { // A Bundle has its own limits.
+		if job == nil || bundleOf(job) != nil { // A Bundle has its own limits.
 			continue
 		}
 		for _, n := range r.shippedPaths() {
@@ -141,7 +141,7 @@ func (r *rawJob) shippedPaths() []*node {
 
 // sizes returns the host's files that a path or pattern refers to. It ignores errors, which are reported when the files are read.
 func (s *shipper) sizes(job *source, item *node) (files []sizedFile) {
-	if _, err := job.nameOf(item); err != nil {
+	if _, err := nameOf(job, item); err != nil {
 		return nil
 	}
 	paths := []string{item.text}
@@ -149,14 +149,14 @@ func (s *shipper) sizes(job *source, item *node) (files []sizedFile) {
 		paths, _ = s.expanded(job, item)
 	}
 	for _, text := range paths {
-		name, err := job.nameOf(withText(item, text))
+		name, err := nameOf(job, withText(item, text))
 		if err != nil {
 			continue
 		}
-		path := filepath.Join(job.root, filepath.FromSlash(name))
+		path := filepath.Join(infoOf(job).root, filepath.FromSlash(name))
 		s.disk.watch(path)
 		if info, err := s.disk.stat(path); err == nil && !info.IsDir() {
-			files = append(files, sizedFile{shippedName{root: job.root, name: name}, info.Size()})
+			files = append(files, sizedFile{shippedName{root: infoOf(job).root, name: name}, info.Size()})
 		}
 	}
 	return files

@@ -9,7 +9,7 @@ import (
 // The job keeps its files, so that a node that disables the job still has the job-set ID of the other nodes.
 func (b *jobBuilder) refuseMatchedSecrets(script, list *node) {
 	job := b.own.src
-	isStoredVersion := job.bundle != nil && job.bundle.dirs == nil
+	isStoredVersion := bundleOf(job) != nil && bundleOf(job).dirs == nil
 	if isStoredVersion || b.disk.replay {
 		return
 	}
@@ -31,11 +31,11 @@ func (s *shipper) matchedSecrets(job *source, script, list *node) *fileProblem {
 			patterns = append(patterns, item)
 			continue
 		}
-		name, _ := job.nameOf(item)
+		name, _ := nameOf(job, item)
 		named[name] = true
 	}
 	if script != nil {
-		name, _ := job.nameOf(script)
+		name, _ := nameOf(job, script)
 		named[name] = true
 	}
 

@@ -42,6 +42,7 @@ func shortKeysOf(parent *field) (fields []*field) {
 		f := *long
 		f.name, f.hclName, f.since = row.name, snakeCase(row.name), shortFormsSince
 		f.long, f.longPath = long, path
+		f.asWritten = &ShortKey{Name: row.name, LongPath: path}
 		f.aliases = append([]string{long.name}, long.aliases...)
 		f.bare = long.key(row.bare)
 		if long.block != "" {
@@ -129,7 +130,7 @@ func (c checker) withLongKeys(n *node, f *field) *node {
 			c.at(step{key: e.key}).fail(e.pos, c.name(k)+" is the short name of "+long+", which is already set at "+fileLine(other.pos), "keep one of the two")
 			continue
 		}
-		out.setBelow(longEntry(e, k))
+		setBelow(out, longEntry(e, k))
 	}
 	return out
 }
@@ -141,36 +142,25 @@ func longEntry(short entry, k *field) entry {
 		value.text = k.long.enum[i]
 	}
 	e := entry{k.long.name, short.pos, &value}
-	e.value.writtenAs = k
+	e.value.writtenAs = k.asWritten
 	for _, parent := range slices.Backward(k.longPath[:len(k.longPath)-1]) {
 		e = entry{parent, short.pos, mappingOf(short.pos, e)}
-		e.value.writtenAs = k
+		e.value.writtenAs = k.asWritten
 	}
 	return e
 }
 
-// descendant returns the value at a path of keys below n, or nil.
-func (n *node) descendant(path []string) *node {
-	for _, key := range path {
-		n = n.get(key)
-	}
-	return n
-}
-
 // setBelow adds the result of longEntry to a mapping that is not shared yet. It keeps the other keys along the path.
-func (n *node) setBelow(e entry) {
+func setBelow(n *node, e entry) {
 	old := n.find(e.key)
 	switch {
 	case old == nil:
 		n.entries = append(n.entries, e)
 	case old.value.kind == mapping: // The checker reports any other value.
 		old.value = old.value.clone()
-		old.value.setBelow(e.value.entries[0])
+		setBelow(old.value, e.value.entries[0])
 	}
 }
-
-// isShort reports whether n is present, and was written with a short key.
-func (n *node) isShort() bool { return n != nil && n.writtenAs != nil }
 
 // firstRetryDelay is the default delay of a job that has the key retries, in seconds. The long key's delay of one second
 // would use up all attempts within one short outage.

@@ -114,5 +114,3 @@ func mayMeanList(text string) bool {
 func lacksDash(n *node) bool {
 	return n.get("key") != nil && slices.ContainsFunc(n.entries, isSourceEntry)
 }
-
-func isSourceEntry(e entry) bool { return isSecretSource(e.key) }

@@ -77,7 +77,7 @@ func TestAdviceIsANote(t *testing.T) {
 		cluster + ", electLeader: false}":                                                      "",
 	} {
 		cfg, ds := loadFiles(t, testHost{}, yamlFile(text))
-		notes := ds.only(Note)
+		notes := ds.Notes()
 		assert.NotNil(t, cfg, "%s should load:\n%v", text, ds)
 		assert.Empty(t, ds.Warnings(), "warnings about %s", text)
 		if want == "" {

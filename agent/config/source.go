@@ -2,36 +2,34 @@ package config
 
 import (
 	"bytes"
-	"errors"
-	"io/fs"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
-
-	"github.com/yacron2/yacron2/election"
 )
 
 // source is one file that was read.
 type source struct {
 	name    string // for messages: the path as given or included
 	path    string // absolute, cleaned; the identity of the file in include chains
-	root    string // the configuration directory, as an absolute path; "" in a Bundle
 	text    []byte
 	dialect dialect
-	bundle  *Bundle // nil: it is not part of one
-	starts  []int   // offsets of the lines, computed when first needed
+	info    any // what the reader of the file wants to find again from a position; this package does not use it
 
-	hidden  []span // the parts that diagnostics must not show; computed when first needed
-	scanned bool   // hidden has been computed
-
-	lastOffset   int // argument of the last call of position
-	lastPosition pos // and its result
-
-	public   bool // all users on this machine can read the file
-	secretAt pos  // a secret in a public file; line 0: none
+	starts       []int // offsets of the lines, computed when first needed
+	lastOffset   int   // argument of the last call of position
+	lastPosition pos   // and its result
 }
+
+// dialect is the language of a file.
+type dialect uint8
+
+// The languages.
+const (
+	yamlDialect dialect = iota
+	hclDialect
+	crontabDialect
+)
 
 // spell returns a key as the file spells it.
 func (s *source) spell(key string) string {
@@ -41,33 +39,20 @@ func (s *source) spell(key string) string {
 	return key
 }
 
-var errOutside = errors.New("it is not within the configuration directory")
-
-// nameOf returns the path that a value refers to, relative to the configuration directory of s and with slashes.
-func (s *source) nameOf(n *node) (string, error) {
-	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
-	if s.bundle == nil {
-		name, _ = filepath.Rel(s.root, absolute(n.path())) // After an error, the name is not valid.
-		name = filepath.ToSlash(name)
+// snakeCase turns camelCase into snake_case; sessionTTL becomes session_ttl.
+func snakeCase(name string) string {
+	var b strings.Builder
+	runes := []rune(name)
+	for i, r := range runes {
+		if unicode.IsUpper(r) {
+			if i > 0 && !unicode.IsUpper(runes[i-1]) && runes[i-1] != '_' {
+				b.WriteByte('_')
+			}
+			r = unicode.ToLower(r)
+		}
+		b.WriteRune(r)
 	}
-	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
-		return "", errOutside
-	}
-	return name, nil
-}
-
-// rootOf returns source.root for a file of the host. include is the value that names the file, if any.
-func rootOf(path string, include *node) string {
-	if include != nil && isBelow(include.src.root, path) {
-		return include.src.root
-	}
-	return filepath.Dir(path)
-}
-
-// isBelow reports whether a path is within a directory, without following links.
-func isBelow(dir, path string) bool {
-	relative, err := filepath.Rel(dir, path)
-	return err == nil && filepath.IsLocal(relative)
+	return b.String()
 }
 
 // unixLines turns carriage returns that end a line on their own, as old editors and Excel
@@ -93,8 +78,8 @@ func unixLines(text []byte) []byte {
 // maxLineText is the number of bytes of a line that diagnostics examine.
 const maxLineText = 64 << 10
 
-// line returns the text of a line without its end; lines count from 1.
-func (s *source) line(n int) string {
+// lineStarts returns the offset of each line.
+func (s *source) lineStarts() []int {
 	if s.starts == nil {
 		s.starts = []int{0}
 		for i, c := range s.text {
@@ -103,7 +88,15 @@ func (s *source) line(n int) string {
 			}
 		}
 	}
-	if n < 1 || n > len(s.starts) {
+	return s.starts
+}
+
+// lineStart returns the offset of a line that the file has; lines count from 1.
+func (s *source) lineStart(n int) int { return s.lineStarts()[n-1] }
+
+// line returns the text of a line without its end; lines count from 1.
+func (s *source) line(n int) string {
+	if n < 1 || n > len(s.lineStarts()) {
 		return ""
 	}
 	from, to := s.starts[n-1], len(s.text)
@@ -116,8 +109,7 @@ func (s *source) line(n int) string {
 
 // position returns the position of a byte offset.
 func (s *source) position(offset int) pos {
-	s.line(1)
-	n, _ := slices.BinarySearch(s.starts, offset+1)
+	n, _ := slices.BinarySearch(s.lineStarts(), offset+1)
 	from, at := s.starts[n-1], pos{s, int32(n), 1}
 	if s.lastPosition.line == at.line { // a long line is not counted from its start for each value
 		from, at = s.lastOffset, s.lastPosition
@@ -143,34 +135,4 @@ func (p pos) rest() string {
 		}
 	}
 	return ""
-}
-
-// Excerpts are cut to this many characters around the caret.
-const (
-	excerptBefore = 80
-	excerptAfter  = 60
-)
-
-// excerpt returns a line as it may be shown, with secrets masked, control characters
-// replaced and the rest of long lines cut off, and how many of its characters stand
-// before the given column. It returns -1 if the column is not within the line.
-func (s *source) excerpt(line, column int) (string, int) {
-	if strings.TrimSpace(s.line(line)) == "" {
-		return "", -1
-	}
-	runes, caret := s.maskedLine(line, column-1)
-	for i, r := range runes {
-		if r != '\t' && election.Misleads(r) {
-			runes[i] = '\ufffd'
-		}
-	}
-	caret = min(caret, len(runes))
-	if from := caret - excerptBefore; caret > 0 && from > 0 {
-		runes = append([]rune("…"), runes[from:]...)
-		caret = caret - from + 1
-	}
-	if to := max(caret, 0) + excerptAfter; to < len(runes) {
-		runes = append(runes[:to:to], '…')
-	}
-	return strings.TrimRight(string(runes), " \t"), caret
 }

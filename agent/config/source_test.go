@@ -53,28 +53,10 @@ func TestMaskedLine(t *testing.T) {
 		{crontabDialect, "CRON_TZ=Nowhere", 8, "CRON_TZ=Nowhere", 8},
 	} {
 		src := &source{text: []byte(tt.text), dialect: tt.dialect}
-		got, caret := src.maskedLine(strings.Count(tt.text, "\n")+1, tt.caret)
+		got, caret := maskedLine(src, strings.Count(tt.text, "\n")+1, tt.caret)
 		if string(got) != tt.want || caret != tt.wantsCaret {
 			t.Errorf("%.200s\ngot  %s, %d\nwant %s, %d", tt.text, string(got), caret, tt.want, tt.wantsCaret)
 		}
-	}
-}
-
-func TestSnakeCase(t *testing.T) {
-	for name, want := range map[string]string{
-		"captureStdout": "capture_stdout", "sessionTTL": "session_ttl", "fromEnvVar": "from_env_var", "env_file": "env_file", "ui": "ui",
-		"maxSizeMB": "max_size_mb", "dayOfMonth": "day_of_month", "apiServer": "api_server",
-	} {
-		assert.Equal(t, want, snakeCase(name), "snakeCase(%q)", name)
-	}
-}
-
-func TestNearest(t *testing.T) {
-	words := []string{"captureStdout", "captureStderr", "shell", "user"}
-	for word, want := range map[string]string{
-		"capture_stdout": "captureStdout", "captureStdOut": "captureStdout", "captureSdterr": "captureStderr", "shel": "shell", "usr": "user", "wholly": "", "": "",
-	} {
-		assert.Equal(t, want, nearest(word, words), "nearest(%q)", word)
 	}
 }
 
@@ -130,10 +112,10 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 			src.text = append(src.text, pieces[random.IntN(len(pieces))]...)
 		}
 		end := 0
-		for _, hidden := range src.hiddenFrom(0) {
+		for _, hidden := range hiddenFrom(src, 0) {
 			switch {
 			case hidden.from < end:
-				t.Fatalf("%q: the spans %v overlap or are out of order", src.text, src.hidden)
+				t.Fatalf("%q: the spans %v overlap or are out of order", src.text, hiddenFrom(src, 0))
 			case hidden.to <= hidden.from:
 				t.Fatalf("%q: the span %v is empty", src.text, hidden)
 			case hidden.to > len(src.text):
@@ -141,7 +123,7 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 			}
 			end = hidden.to
 		}
-		if line, caret := src.excerpt(1+random.IntN(2), random.IntN(20)); caret < -1 || !utf8.ValidString(line) {
+		if line, caret := excerpt(src, 1+random.IntN(2), random.IntN(20), maskedLine); caret < -1 || !utf8.ValidString(line) {
 			t.Fatalf("%q has the excerpt %q, %d", src.text, line, caret)
 		}
 	}

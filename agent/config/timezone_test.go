@@ -36,7 +36,7 @@ func TestCopiedLocaltimeIsNoted(t *testing.T) {
 			}
 			host := testHost{zone: c.named, files: map[string]string{localtimeFile: fixedZoneFile(c.copiedHours)}}
 			cfg, diags := loadFiles(t, host, yamlFile(jobs))
-			if len(diags) != c.notes || len(diags.only(Note)) != c.notes {
+			if len(diags) != c.notes || len(diags.Notes()) != c.notes {
 				t.Fatalf("want %d notes: %v", c.notes, diags)
 			}
 			if got := cfg.Jobs[0].Timezone; got != c.named {
@@ -45,7 +45,7 @@ func TestCopiedLocaltimeIsNoted(t *testing.T) {
 
 			host.root = true
 			dir := directoryWith(t, map[string]string{"crontab": "MAILTO=''\n0 3 * * * alice x\n", "cron.d/a": "", "users/alice": ""})
-			if _, diags := loadMachine(t, dir, host, ""); len(diags.only(Note)) != c.notes {
+			if _, diags := loadMachine(t, dir, host, ""); len(diags.Notes()) != c.notes {
 				t.Errorf("want %d notes for a crontab: %v", c.notes, diags)
 			}
 		})

@@ -1,18 +1,16 @@
 package config
 
 import (
-	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // kind is the type of a node.
 type kind uint8
 
+// The kinds of nodes.
 const (
 	scalar kind = iota
 	mapping
@@ -42,12 +40,18 @@ type node struct {
 	// shortValue is set if the parser has returned a shorter form of this value, such as a URL for a receiver.
 	shortValue bool
 	// writtenAs is the short key that has produced this value, or one of the mappings around it. It is nil for other values.
-	writtenAs *field
+	writtenAs *ShortKey
 
 	pos
 	text    string  // of scalars, as written: nothing is typed before the schema does
 	entries []entry // of mappings, in order, keys unique
 	items   []*node // of lists
+}
+
+// ShortKey is a name that a file may write in place of a longer key.
+type ShortKey struct {
+	Name     string
+	LongPath []string // the keys that it stands for, from the same mapping
 }
 
 // entry is one key of a mapping with its value.
@@ -62,12 +66,10 @@ func textEntry(key string, at pos, text string) entry {
 	return entry{key, at, &node{pos: at, text: text}}
 }
 
+// mappingOf returns a mapping with the given entries.
 func mappingOf(at pos, entries ...entry) *node {
 	return &node{kind: mapping, pos: at, entries: entries}
 }
-
-// texts returns the text of each node. The result is never nil.
-func texts(nodes []*node) []string { return lists.Map(nodes, func(n *node) string { return n.text }) }
 
 // find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
 func (n *node) find(key string) *entry {
@@ -88,7 +90,12 @@ func (n *node) get(key string) *node {
 }
 
 // str returns the text of a key, or "" if it is absent or not a scalar.
-func (n *node) str(key string) string { return textOr(n.get(key), "") }
+func (n *node) str(key string) string {
+	if value := n.get(key); value != nil {
+		return value.text
+	}
+	return ""
+}
 
 // is reports whether n is present and of this kind.
 func (n *node) is(k kind) bool { return n != nil && n.kind == k }
@@ -168,33 +175,13 @@ func (n *node) each(visit func(*node) bool) {
 	}
 }
 
-// pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
-// of env or file, or an object with the source of a value, gives the keys beside key.
-func pairsOf(n *node) *node {
-	out := &node{kind: list, pos: n.pos}
-	for _, e := range n.entries {
-		item := mappingOf(e.pos, textEntry("key", e.pos, e.key))
-		hasSource := slices.ContainsFunc(e.value.entries, isSourceEntry)
-		if hasSource && e.value.get("key") == nil {
-			item.entries = append(item.entries, e.value.entries...)
-		} else {
-			item.set(entry{"value", e.value.pos, e.value})
-		}
-		out.items = append(out.items, item)
-	}
-	return out
-}
-
 // inFile returns a position that refers to a whole file.
 func inFile(path string) pos { return pos{src: &source{name: path}} }
 
-// fileLine returns file:line.
-func fileLine(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
-
 // spell returns a key as the file of a node spells it. That is the short key if the node was written with it.
 func spell(n *node, key string) string {
-	if n.isShort() && slices.Contains(n.writtenAs.longPath, key) {
-		key = n.writtenAs.name
+	if n.isShort() && slices.Contains(n.writtenAs.LongPath, key) {
+		key = n.writtenAs.Name
 	}
 	if n != nil && n.src != nil {
 		return n.src.spell(key)
@@ -202,66 +189,13 @@ func spell(n *node, key string) string {
 	return key
 }
 
-// merged overlays own on inherited. Mappings other than secrets are merged by key and variables by
-// name; all other values are replaced. It modifies neither and shares unchanged nodes.
-func merged(inherited, own *node, f *field) *node { return mergedIn(nil, inherited, own, f) }
-
-// mergedIn is merged. It stores the entries of a merged mapping in the empty buffer, if they fit.
-func mergedIn(buffer []entry, inherited, own *node, f *field) *node {
-	switch {
-	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
-		return cmp.Or(own, inherited)
-	case f.pairs && own.kind == list:
-		all := slices.Concat(inherited.items, own.items)
-		inheritPath(all[:len(inherited.items)], all[len(inherited.items):])
-		items := lastByKey(all, func(item *node) string { return item.str("key") })
-		return &node{kind: list, pos: own.pos, items: items}
-	case len(inherited.entries) == 0:
-		return own
-	case len(own.entries) == 0:
-		return inherited
-	case f.kind == freeMapKind:
-		return mappingOf(own.pos, lastEntries(inherited.entries, own.entries)...)
+// descendant returns the value at a path of keys below n, or nil.
+func (n *node) descendant(path []string) *node {
+	for _, key := range path {
+		n = n.get(key)
 	}
-	entries := append(slices.Grow(buffer, len(inherited.entries)+len(own.entries)), inherited.entries...)
-	for _, e := range own.entries {
-		if i := slices.IndexFunc(inherited.entries, func(old entry) bool { return old.key == e.key }); i >= 0 {
-			entries[i] = entry{e.key, e.pos, merged(entries[i].value, e.value, f.key(e.key))}
-		} else {
-			entries = append(entries, e)
-		}
-	}
-	return mappingOf(own.pos, entries...)
+	return n
 }
 
-// mergedDefaults merges one or more layers of defaults; later ones win. It merges halves, so that
-// a variable is not copied once for each later layer.
-func mergedDefaults(layers []*node) *node {
-	half := len(layers) / 2
-	if half == 0 {
-		return layers[0]
-	}
-	return merged(mergedDefaults(layers[:half]), mergedDefaults(layers[half:]), jobKeys)
-}
-
-// identical reports in constant time whether two slices are the same memory, or both empty.
-func identical[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
-
-// lastEntries concatenates lists of entries and applies lastByKey.
-func lastEntries(all ...[]entry) []entry {
-	return lastByKey(slices.Concat(all...), func(e entry) string { return e.key })
-}
-
-// lastByKey removes duplicates in place. Each key keeps its first position and its last item.
-func lastByKey[T any](items []T, key func(T) string) []T {
-	out, at := items[:0], make(map[string]int, len(items))
-	for _, item := range items {
-		if i, ok := at[key(item)]; ok {
-			out[i] = item
-		} else {
-			at[key(item)] = len(out)
-			out = append(out, item)
-		}
-	}
-	return out
-}
+// isShort reports whether n is present, and was written with a short key.
+func (n *node) isShort() bool { return n != nil && n.writtenAs != nil }

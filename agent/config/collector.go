@@ -1,0 +1,43 @@
+package config
+
+// collector is the Collector of one load, with the limits and findings that concern the load as a whole.
+type collector struct {
+	Collector
+	ambiguous int // the errors that are about ambiguities
+
+	// newSetting is the first setting that olderRelease cannot load. It is "" unless olderRelease is set.
+	olderRelease, newSetting string
+
+	full     bool // a limit was exceeded: nothing more is read
+	compared int  // names that suggest has compared
+}
+
+func newCollector() *collector { return &collector{Collector: *NewCollector()} }
+
+// noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
+func (c *collector) noEffect(parent *node, path, when, hint string, keys ...string) {
+	for _, key := range keys {
+		if n := parent.get(key); n != nil {
+			c.warn(n.pos, path+key, spell(n, key)+" has no effect "+when, hint)
+		}
+	}
+}
+
+// must reports that a value violates the constraint described by be.
+func (c *collector) must(n *node, key, be string) {
+	c.fail(n.pos, key, spell(n, lastKey(key))+" must be "+be+", not "+quote(n.text), "")
+}
+
+// exceeded rejects the configuration for its size. What follows is not read.
+func (c *collector) exceeded(src *source, message string) {
+	if !c.full {
+		c.full = true
+		c.fail(inFile(src.name), "", message, "run several agents, each with a subset of the jobs")
+	}
+}
+
+// result returns the diagnostics with their masked lines. Those of the cluster section stay in the order of its rules,
+// general ones first.
+func (c *collector) result(cluster pos) Diagnostics {
+	return c.Result(maskedLine, Section{Key: "cluster", At: cluster})
+}

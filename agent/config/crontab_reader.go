@@ -1,0 +1,88 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// parseCrontab reads a crontab among the files of the configuration.
+func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
+	jobs, problems := jr.readCrontab(src, configCrontab)
+	items := &node{kind: list, pos: pos{src, 1, 1}}
+	for i, j := range jobs {
+		if i > 0 && j.environment == jobs[i-1].environment {
+			repeated := *j.environment
+			repeated.repeated = true
+			j.node.find("environment").value = &repeated
+		}
+		if j.settings.str("MAILTO") != "" {
+			jr.mailedEntries[j.node.pos] = j
+		}
+		items.items = append(items.items, j.node)
+	}
+	return mappingOf(items.pos, entry{"jobs", items.pos, items}), problems
+}
+
+// readCrontab reads the entries of one crontab by the rules of this machine.
+func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+	options := Options{
+		Kind: kind, Machine: cronHost{jr.host}, Out: &jr.Collector, MaxEntries: MaxJobs, ParseSchedule: jr.schedules.parse,
+		JobName: func(line int) string { return machineJobName(src.path, strconv.Itoa(line)) },
+	}
+	if kind == configCrontab {
+		options.JobName = func(line int) string { return filepath.Base(src.path) + ":" + strconv.Itoa(line) }
+		if zone := jr.host.zoneOtherThanUTC(); zone != "" {
+			options.InUTC = func(first pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
+		}
+	}
+	entries, problems, err := readEntries(src, options)
+	if errors.Is(err, ErrTooManyEntries) {
+		jr.exceeded(src, tooManyJobs)
+	}
+	return entries, problems
+}
+
+// markEntryInUTC marks an entry that runs in UTC, whereas cron would use the machine's zone. All entries of a file are
+// reported at the position of the first, because one line corrects them all.
+func (jr *jobReader) markEntryInUTC(first pos, entry, zone string) {
+	jr.ambiguities.mark(jr.collector, ambiguity{
+		at: first, key: "schedule", owner: first.src.path, value: entry,
+		message: "without CRON_TZ, this crontab uses UTC, but cron would use the machine's zone, " + zone,
+		hint:    "to keep these times, add the line CRON_TZ=UTC above this entry; for the times of cron, add CRON_TZ=" + zone,
+	})
+}
+
+// cronHost is the machine as the parser of crontabs sees it.
+type cronHost struct{ *hostCache }
+
+func (h cronHost) HasAccount(name string) bool {
+	as, _ := h.lookupUser(&jobspec.Identity{Name: name})
+	return as.UID != nil
+}
+
+func (h cronHost) IsLogin(name string) bool {
+	as, _ := h.lookupUser(&jobspec.Identity{Name: name})
+	return as.Login == name
+}
+
+func (h cronHost) IsLocalLogin(name string) bool {
+	as, _ := h.localUsers.get(name, func(name string) (Account, error) { return h.LookupUser(name, LocalFilesOnly) })
+	return as.Login == name
+}
+
+func (h cronHost) IsZone(name string) bool {
+	_, err := h.zone(name)
+	return err == nil
+}
+
+func (h cronHost) ZoneHint(name string) string { return h.zoneHint(name) }
+
+func (h cronHost) ZoneName() string {
+	loc, _ := h.localZone()
+	return cmp.Or(loc, time.Local).String()
+}

@@ -1,0 +1,187 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// maxDiagnostics limits how many problems of each severity one load keeps: a file
+// can have millions.
+const maxDiagnostics = 1000
+
+// maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
+// whole line, which may be a whole generated file. Further problems in it have no excerpt.
+const maxMasked = 10 * maxLineText
+
+// Collector gathers diagnostics, and merges those that differ only in Diagnostic.Job.
+type Collector struct {
+	inJob string // the Job of the next problems, unless they name one
+
+	list    Diagnostics
+	seen    map[seenKey]int
+	kept    map[Severity]int // in list
+	dropped map[Severity]int // beyond MaxDiagnostics
+	added   int
+	errors  int
+
+	familyOf map[string]string        // see SetFamily
+	reported map[familyKey]Diagnostic // see messageInFamily
+}
+
+// NewCollector returns an empty Collector.
+func NewCollector() *Collector {
+	return &Collector{seen: map[seenKey]int{}, kept: map[Severity]int{}, dropped: map[Severity]int{},
+		familyOf: map[string]string{}, reported: map[familyKey]Diagnostic{}}
+}
+
+// Count returns the number of problems so far, including merged and dropped ones.
+func (c *Collector) Count() int { return c.added }
+
+// ErrorCount is like Count, but counts only errors.
+func (c *Collector) ErrorCount() int { return c.errors }
+
+// Kept returns the problems so far, with their positions and without excerpts.
+func (c *Collector) Kept() Diagnostics { return c.list }
+
+// SetFamily records that a job was generated from the definition named family. The problems that the jobs of one
+// family have at one place are merged, even if their messages differ.
+func (c *Collector) SetFamily(job, family string) { c.familyOf[job] = family }
+
+// dropsErrors reports whether further errors are only counted, so that they need no hints.
+func (c *Collector) dropsErrors() bool { return c.kept[Error] >= maxDiagnostics }
+
+type seenKey struct {
+	file         string
+	line, column int
+	message      string
+	severity     Severity
+}
+
+type familyKey struct {
+	at          pos
+	family, key string
+	severity    Severity
+}
+
+// messageInFamily returns the message under which a problem is counted. A message can contain a value that differs
+// within a family, so a job takes the message that an earlier job of its definition had at the same place.
+func (c *Collector) messageInFamily(at pos, d Diagnostic) string {
+	key := familyKey{at, c.familyOf[d.Job], d.Key, d.Severity}
+	if key.family == "" {
+		return d.Message
+	}
+	first, known := c.reported[key]
+	if !known {
+		c.reported[key] = d
+	}
+	if _, alreadySeen := c.seen[seenKey{d.File, d.Line, d.Column, d.Message, d.Severity}]; alreadySeen || !known || first.Job == d.Job {
+		return d.Message
+	}
+	return first.Message
+}
+
+// add records one problem at a position.
+func (c *Collector) add(at pos, d Diagnostic) {
+	if at.src != nil {
+		d.File, d.Line, d.Column = at.src.name, int(at.line), int(at.column)
+	}
+	if d.Job == "" && at.line > 0 {
+		d.Job = c.inJob
+	}
+	c.added++
+	if d.Severity == Error {
+		c.errors++
+	}
+	key := seenKey{d.File, d.Line, d.Column, c.messageInFamily(at, d), d.Severity}
+	if i, ok := c.seen[key]; ok {
+		if d.Job != "" && d.Job != c.list[i].Job {
+			c.list[i].More++
+		}
+		c.list[i].Ignored = c.list[i].Ignored || d.Ignored
+		return
+	}
+	if c.kept[d.Severity] >= maxDiagnostics {
+		c.dropped[d.Severity]++
+		return
+	}
+	c.kept[d.Severity]++
+	d.caret, d.at = -1, at
+	c.seen[key] = len(c.list)
+	c.list = append(c.list, d)
+}
+
+// fail records an error.
+func (c *Collector) fail(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
+}
+
+// failHidden reports a problem in a line that may hold a secret, and does not show the line.
+func (c *Collector) failHidden(at pos, key, message string) {
+	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
+}
+
+// warn records a warning.
+func (c *Collector) warn(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
+}
+
+// note records a note.
+func (c *Collector) note(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
+}
+
+// addAll records the problems of a parser.
+func (c *Collector) addAll(problems Diagnostics) {
+	for _, p := range problems {
+		c.add(p.at, p)
+	}
+}
+
+// Section is a top-level key and its position. The zero value is no section.
+type Section struct {
+	Key string
+	At  pos
+}
+
+// contains reports whether a diagnostic is about a key below the section.
+func (s Section) contains(d *Diagnostic) bool {
+	return s.At.src != nil && d.File == s.At.src.name && strings.HasPrefix(d.Key, s.Key+".")
+}
+
+// Result adds the masked source lines and sorts the diagnostics by file and line. Those of the section unsorted stay
+// in the order in which they were added.
+func (c *Collector) Result(mask Masker, unsorted Section) Diagnostics {
+	files := map[string]int{}
+	for _, d := range c.list {
+		files[d.File] = cmp.Or(files[d.File], len(files)+1)
+	}
+	masked := map[pos]int{} // bytes, by line
+	for i := range c.list {
+		d := &c.list[i]
+		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
+			d.Source, d.caret = excerpt(line.src, d.Line, d.Column, mask)
+			masked[line] += len(line.src.line(d.Line))
+		}
+		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
+			d.Hint = hintInvisible(d.at.src.line(d.Line), d.Hint)
+		}
+		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
+	}
+	line := func(d *Diagnostic) int {
+		if unsorted.contains(d) {
+			return int(unsorted.At.line)
+		}
+		return d.Line
+	}
+	slices.SortStableFunc(c.list, func(a, b Diagnostic) int {
+		return cmp.Or(cmp.Compare(files[a.File], files[b.File]), cmp.Compare(line(&a), line(&b)))
+	})
+	for _, severity := range []Severity{Note, Warning, Error} {
+		if n := c.dropped[severity]; n > 0 {
+			c.list = append(c.list, Diagnostic{Severity: severity, caret: -1, Message: fmt.Sprintf("%d more problems are not shown", n)})
+		}
+	}
+	return c.list
+}

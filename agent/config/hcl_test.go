@@ -1,0 +1,20 @@
+package config
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func hidesNothing(int, int) bool { return false }
+
+func TestDuplicatesInLongHCLMapping(t *testing.T) {
+	var keys string
+	for i := range 2 * scannedKeys {
+		keys += fmt.Sprintf("A%d = 1\n", i)
+	}
+	src := &source{text: []byte("a = {\n" + keys + keys + "}"), dialect: hclDialect}
+	_, problems := parseHCL(src, anyValue, hidesNothing)
+	assert.Len(t, problems.Errors(), 2*scannedKeys, "each duplicate key should be an error")
+}

@@ -1,0 +1,46 @@
+package config
+
+import (
+	"strings"
+
+	"github.com/agext/levenshtein"
+)
+
+// nearest returns the candidate that most resembles a word, or "" if none is near:
+// the same letters in another case or with other separators, few typing errors, or
+// one cut off.
+func nearest(word string, candidates []string) string {
+	plain := plainWord(word)
+	if len(plain) > 100 {
+		return "" // no name is that long
+	}
+	best, distance := "", min(len(plain), max(3, len(plain)/4+2)) // two letters may always be swapped
+	for _, c := range candidates {
+		p := plainWord(c)
+		if p == plain {
+			return c
+		}
+		d := levenshtein.Distance(plain, p, nil)
+		if short := min(len(p), len(plain)); short >= 4 && p[:short] == plain[:short] {
+			d = min(d, 1)
+		}
+		if d < distance {
+			best, distance = c, d
+		}
+	}
+	return best
+}
+
+// didYouMean returns a hint that names the nearest candidate, or fallback if none is near.
+func didYouMean(word string, candidates []string, fallback string) string {
+	if near := nearest(word, candidates); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return fallback
+}
+
+// separators removes word separators, which suggestions ignore.
+var separators = strings.NewReplacer("_", "", "-", "", " ", "")
+
+// plainWord returns a word in lower case and without separators, as suggestions compare it.
+func plainWord(s string) string { return separators.Replace(strings.ToLower(s)) }
