@@ -13,25 +13,25 @@ import (
 // account resolves user and group; switching to them needs root. A missing account only disables the
 // job, because accounts on a shared machine can be deleted at any time.
 func (b *jobBuilder) account() {
-	un, gn := b.all.get("user"), b.all.get("group")
+	un, gn := b.all.Get("user"), b.all.Get("group")
 	at, key := un, "user"
 	if un == nil {
 		at, key = gn, "group"
 	}
-	if at == nil || at.text == "" || gn != nil && gn.text == "" {
+	if at == nil || at.Text == "" || gn != nil && gn.Text == "" {
 		return
 	}
 	if un != nil {
-		b.job.User = shared(b.decoder, un, func() *jobspec.Identity { return identityOf(un.text) })
+		b.job.User = shared(b.decoder, un, func() *jobspec.Identity { return identityOf(un.Text) })
 	}
 	if gn != nil {
-		b.job.Group = shared(b.decoder, gn, func() *jobspec.Identity { return identityOf(gn.text) })
+		b.job.Group = shared(b.decoder, gn, func() *jobspec.Identity { return identityOf(gn.Text) })
 	}
 	if b.job.Excluded || b.disk.portable || b.job.InContainer() {
 		return // only the machine or the container that runs the job needs its account
 	}
 	if runtime.GOOS == "windows" {
-		b.fail(at.pos, key, key+" cannot be set on Windows", "")
+		b.fail(at.Pos, key, key+" cannot be set on Windows", "")
 		return
 	}
 	b.disk.watch(passwdFile)
@@ -40,21 +40,21 @@ func (b *jobBuilder) account() {
 	if un != nil {
 		var err error
 		if as, err = b.host.lookupUser(b.job.User); err != nil {
-			b.disable(un, "user", "there is no user "+quote(un.text)+" on this machine", err)
+			b.disable(un, "user", "there is no user "+quote(un.Text)+" on this machine", err)
 			return
 		}
 		if as.GID == nil && gn == nil {
 			// Without an account there is no group, and that of the agent may be root's.
 			as.GID = as.UID
 			if *as.UID != 0 && b.host.Root() {
-				b.warn(un.pos, "user", "no account has the ID "+un.text+": the job runs with the group "+un.text, "set group explicitly")
+				b.warn(un.Pos, "user", "no account has the ID "+un.Text+": the job runs with the group "+un.Text, "set group explicitly")
 			}
 		}
 	}
 	if gn != nil {
 		gid, err := b.host.lookupGroup(b.job.Group)
 		if err != nil {
-			b.disable(gn, "group", "there is no group "+quote(gn.text)+" on this machine", err)
+			b.disable(gn, "group", "there is no group "+quote(gn.Text)+" on this machine", err)
 			return
 		}
 		as.GID = &gid
@@ -63,11 +63,11 @@ func (b *jobBuilder) account() {
 	case b.host.Root():
 	case gn == nil && b.host.IsSelf(*as.UID):
 		as.UID, as.GID, as.Groups = nil, nil, nil // nothing to switch
-	case at.src.dialect == crontabDialect:
-		b.disable(at, key, "only an agent that runs as root can run a job as "+quote(at.text), nil)
+	case at.Src.Dialect == Crontab:
+		b.disable(at, key, "only an agent that runs as root can run a job as "+quote(at.Text), nil)
 		return
 	default:
-		b.fail(at.pos, key, key+" needs an agent that runs as root",
+		b.fail(at.Pos, key, key+" needs an agent that runs as root",
 			"run this command as root; validate -bundle checks a directory of jobs for a different machine")
 		return
 	}
@@ -79,15 +79,15 @@ func (b *jobBuilder) account() {
 
 // disable disables a job that cannot run on this machine as it is now. The agent reads
 // the configuration again when the account or the file appears.
-func (b *jobBuilder) disable(n *node, key, reason string, cause error) {
+func (b *jobBuilder) disable(n *Node, key, reason string, cause error) {
 	if cause != nil && !errors.Is(cause, errNoEntry) {
-		reason = "the " + key + " " + quote(n.text) + " cannot be looked up: " + cause.Error()
+		reason = "the " + key + " " + quote(n.Text) + " cannot be looked up: " + cause.Error()
 	}
 	warning := Diagnostic{Severity: Warning, Key: key, Message: reason + ": the job is disabled", Ignored: b.job.Enabled}
 	if b.job.Enabled {
 		b.job.Enabled, b.job.DisabledReason = false, reason
 	}
-	b.add(n.pos, warning)
+	b.add(n.Pos, warning)
 }
 
 // parseID reads the number of a user or group.

@@ -57,31 +57,31 @@ func (all AlertSections) applied() AlertSections {
 	return slices.DeleteFunc(slices.Clone(all), func(s AlertSection) bool { return !s.Applied })
 }
 
-func isApplied(e *entry) bool { return e != nil && e.pos.src != nil && bundleOf(e.pos.src) != nil }
+func isApplied(e *Entry) bool { return e != nil && e.Pos.Src != nil && bundleOf(e.Pos.Src) != nil }
 
 // overrides reports whether the top-level entry e replaces an earlier entry with the same key.
-func overrides(e, earlier *entry) bool {
-	return slices.Contains(alertKeys, e.key) && isApplied(e) && !isApplied(earlier)
+func overrides(e, earlier *Entry) bool {
+	return slices.Contains(alertKeys, e.Key) && isApplied(e) && !isApplied(earlier)
 }
 
 // describeAlerts returns all sections for alerts, including those that are overridden. It returns nil after errors,
 // because the sections may then be malformed.
-func (l *loader) describeAlerts(all *node) (sections AlertSections) {
+func (l *loader) describeAlerts(all *Node) (sections AlertSections) {
 	if l.ErrorCount() > l.ambiguous {
 		return nil
 	}
-	for _, e := range slices.Concat(l.overridden, all.entries) {
-		if slices.Contains(alertKeys, e.key) && e.value.is(mapping) {
+	for _, e := range slices.Concat(l.overridden, all.Entries) {
+		if slices.Contains(alertKeys, e.Key) && e.Value.Is(Mapping) {
 			sections = append(sections, describeAlert(&e))
 		}
 	}
 	return sections
 }
 
-func describeAlert(e *entry) AlertSection {
-	s := AlertSection{Key: e.key, Applied: isApplied(e), Except: texts(e.value.get("except").elements())}
+func describeAlert(e *Entry) AlertSection {
+	s := AlertSection{Key: e.Key, Applied: isApplied(e), Except: texts(e.Value.Get("except").Elements())}
 	quiet := &decoder{collector: newCollector()} // readRoutes reports the errors of the section that is in effect
-	for _, route := range e.value.get("routes").elements() {
+	for _, route := range e.Value.Get("routes").Elements() {
 		s.Routes = append(s.Routes, routeSelection(quiet, route, ""))
 	}
 	s.Settings = alertSettings(e, true)
@@ -97,9 +97,9 @@ func describeAlert(e *entry) AlertSection {
 }
 
 // alertSettings lists the keys of a section. Without sources, a secret appears only with its key.
-func alertSettings(e *entry, sources bool) []Setting {
+func alertSettings(e *Entry, sources bool) []Setting {
 	d := Definition{Job: &jobspec.Job{}}
-	walkAlert(e, func(path string, f *field, n *node) bool {
+	walkAlert(e, func(path string, f *field, n *Node) bool {
 		switch {
 		case n == nil:
 		case f.kind == secretKind && !sources:
@@ -107,8 +107,8 @@ func alertSettings(e *entry, sources bool) []Setting {
 			return false
 		case path == "onProblem.routes": // Their order matters.
 			var names []string
-			for _, route := range n.elements() {
-				names = append(names, route.str("name"))
+			for _, route := range n.Elements() {
+				names = append(names, route.Str("name"))
 			}
 			d.add(path, listText(names), false)
 			return true
@@ -118,23 +118,23 @@ func alertSettings(e *entry, sources bool) []Setting {
 		return d.addValue(path, f, n)
 	})
 	if len(d.Settings) == 0 {
-		d.add(e.key, "{}", false)
+		d.add(e.Key, "{}", false)
 	}
 	return d.Settings
 }
 
 // walkAlert is walk for a section that has passed the checker. A path contains the name of a route instead of its index,
 // so that a new route does not change the keys of the other routes.
-func walkAlert(e *entry, visit visitor) {
-	walk(e.key, fileKeys.key(e.key), e.value, func(path string, f *field, n *node) bool {
+func walkAlert(e *Entry, visit visitor) {
+	walk(e.Key, fileKeys.key(e.Key), e.Value, func(path string, f *field, n *Node) bool {
 		if !visit(path, f, n) {
 			return false
 		}
 		if path != "onProblem.routes" {
 			return true
 		}
-		for _, route := range n.elements() {
-			walk(path+"["+route.str("name")+"]", f.listElem(), route, visit)
+		for _, route := range n.Elements() {
+			walk(path+"["+route.Str("name")+"]", f.listElem(), route, visit)
 		}
 		return false
 	})
@@ -142,18 +142,18 @@ func walkAlert(e *entry, visit visitor) {
 
 // readAlertSecrets sets the SecretSum of the sections in effect, and reports the applied secrets that this node cannot
 // read. Such a secret fails only a trial, because it must not keep the node from loading the jobs.
-func (l *loader) readAlertSecrets(all *node) {
+func (l *loader) readAlertSecrets(all *Node) {
 	for i := range l.cfg.Alerts {
 		s := &l.cfg.Alerts[i]
-		if e := all.find(s.Key); e != nil && isApplied(e) == s.Applied && (s.Applied || l.cfg.Cluster != nil) {
+		if e := all.Find(s.Key); e != nil && isApplied(e) == s.Applied && (s.Applied || l.cfg.Cluster != nil) {
 			s.SecretSum = l.secretSum(e)
 		}
 	}
 }
 
-func (l *loader) secretSum(e *entry) []byte {
+func (l *loader) secretSum(e *Entry) []byte {
 	sum, complete := sha256.New(), true
-	walkAsWritten(e, func(_, written string, f *field, n *node) bool {
+	walkAsWritten(e, func(_, written string, f *field, n *Node) bool {
 		if n == nil || f.kind != secretKind {
 			return n != nil
 		}
@@ -171,19 +171,19 @@ func (l *loader) secretSum(e *entry) []byte {
 	return sum.Sum(nil)
 }
 
-func (l *loader) unreadableSecret(n *node, key string, err error) {
+func (l *loader) unreadableSecret(n *Node, key string, err error) {
 	d := Diagnostic{Severity: Warning, Key: key, Ignored: true, Message: "cannot read the secret of " + key + ": " + err.Error(), Hint: "provide it on each voter"}
 	if l.sources.Trial {
 		d.Severity, d.Ignored = Error, false
 	}
-	l.add(n.pos, d)
+	l.add(n.Pos, d)
 }
 
 // addAlertSection checks the top-level entry notify, onProblem or heartbeat, whose field is k, and adds it to a file.
-func (r *fileReader) addAlertSection(f *file, c checker, e entry, k *field) {
+func (r *fileReader) addAlertSection(f *file, c checker, e Entry, k *field) {
 	secretAt := infoOf(f.src).secretAt
-	valid := c.check(e.value, k)
-	e.value = c.withLongKeys(e.value, k)
+	valid := c.check(e.Value, k)
+	e.Value = c.withLongKeys(e.Value, k)
 	if k.long != nil {
 		e = longEntry(e, k)
 	}
@@ -197,33 +197,33 @@ func (r *fileReader) addAlertSection(f *file, c checker, e entry, k *field) {
 }
 
 // refuseDuplicate reports a top-level entry whose key an earlier entry has, perhaps in a different spelling.
-func (l *loader) refuseDuplicate(e, first *entry) {
-	if e.value.isShort() == first.value.isShort() {
-		l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+fileLine(first.pos), "keep one of the two")
+func (l *loader) refuseDuplicate(e, first *Entry) {
+	if e.Value.IsShort() == first.Value.IsShort() {
+		l.fail(e.Pos, e.Key, "duplicate key "+Spell(e.Value, e.Key)+", first defined at "+fileLine(first.Pos), "keep one of the two")
 		return
 	}
 	hint := "move notify into the section: onProblem: {notify: ...}"
-	if e.pos.src.dialect == hclDialect {
+	if e.Pos.Src.Dialect == HCL {
 		hint = "move notify into the section: on_problem { notify = ... }"
 	}
-	l.fail(e.pos, e.key, spell(e.value, e.key)+" cannot be combined with "+spell(first.value, e.key)+" at "+fileLine(first.pos), hint)
+	l.fail(e.Pos, e.Key, Spell(e.Value, e.Key)+" cannot be combined with "+Spell(first.Value, e.Key)+" at "+fileLine(first.Pos), hint)
 }
 
 // walkAsWritten is walkAlert for messages. visit also gets the path of a value as the file has it.
-func walkAsWritten(e *entry, visit func(path, written string, f *field, n *node) bool) {
-	var receivers *node // the value of report that is being visited
-	walkAlert(e, func(path string, f *field, n *node) bool {
+func walkAsWritten(e *Entry, visit func(path, written string, f *field, n *Node) bool) {
+	var receivers *Node // the value of report that is being visited
+	walkAlert(e, func(path string, f *field, n *Node) bool {
 		if f == reportKeys {
 			receivers = n
 		}
 		written := path
-		if receivers.isShort() {
+		if receivers.IsShort() {
 			written = withNotify(written)
 		}
-		if receivers.isShort() && receivers.shortValue {
+		if receivers.IsShort() && receivers.ShortValue {
 			written = strings.Replace(written, ".notify.urls", ".notify", 1)
 		}
-		if e.value.isShort() {
+		if e.Value.IsShort() {
 			written = strings.TrimPrefix(written, "onProblem.")
 		}
 		return visit(path, written, f, n)
@@ -231,19 +231,19 @@ func walkAsWritten(e *entry, visit func(path, written string, f *field, n *node)
 }
 
 // refuseWrittenSecrets reports the secrets that are written in an applied section, which has passed the checker.
-func (r *fileReader) refuseWrittenSecrets(e *entry) {
-	walkAsWritten(e, func(path, written string, f *field, n *node) bool {
+func (r *fileReader) refuseWrittenSecrets(e *Entry) {
+	walkAsWritten(e, func(path, written string, f *field, n *Node) bool {
 		if n == nil {
 			return false
 		}
 		hint := "keep this section in the voters' own files, or use a shell report that reads the secret from a file"
 		switch {
-		case f.kind == secretKind && n.str("value") != "":
-			hint = "put the secret into a file on each voter, and use " + spell(n, "fromFile") + " or " + spell(n, "fromEnvVar")
-		case !n.is(scalar) || !isWrittenSecret(path, n.text):
+		case f.kind == secretKind && n.Str("value") != "":
+			hint = "put the secret into a file on each voter, and use " + Spell(n, "fromFile") + " or " + Spell(n, "fromEnvVar")
+		case !n.Is(Scalar) || !isWrittenSecret(path, n.Text):
 			return true
 		}
-		r.add(n.pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,
+		r.add(n.Pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,
 			Message: written + " contains a secret, and every member of the cluster receives the applied files"})
 		return false
 	})

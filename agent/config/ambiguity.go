@@ -11,7 +11,7 @@ import (
 // seconds or end with the year. The loader always uses the same reading, so that no job changes its times. An ambiguity
 // is an error wherever a person can correct the file before it takes effect: see Sources.RefuseAmbiguous.
 type ambiguity struct {
-	at                 pos
+	at                 Pos
 	key, message, hint string // the hint says what to write for each reading
 	// owner and value identify the ambiguity from one load to the next. They do not depend on line numbers, so that
 	// an edit of a different part of the file does not make the ambiguity new.
@@ -39,7 +39,7 @@ type ambiguityRule struct {
 func (r ambiguityRule) mark(out *collector, a ambiguity) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", a.owner, a.message, a.value))
 	// A node cannot tell a rollback from a new version, and must load the version on which the cluster has agreed.
-	signed := a.at.src != nil && bundleOf(a.at.src) != nil && bundleOf(a.at.src).dirs == nil
+	signed := a.at.Src != nil && bundleOf(a.at.Src) != nil && bundleOf(a.at.Src).dirs == nil
 	if r.refuses && !signed && !r.inEffect.sums[sum] {
 		out.fail(a.at, a.key, a.message, a.hint)
 		out.ambiguous++
@@ -48,26 +48,26 @@ func (r ambiguityRule) mark(out *collector, a ambiguity) {
 	out.warn(a.at, a.key, a.message, a.hint)
 	if r.accepted.sums == nil {
 		r.accepted.sums = map[[sha256.Size]byte]bool{}
-		r.accepted.first = Diagnostic{Severity: Warning, Line: int(a.at.line), Job: out.inJob, Key: a.key, Message: a.message, Hint: a.hint}
-		if a.at.src != nil {
-			r.accepted.first.File = a.at.src.name
+		r.accepted.first = Diagnostic{Severity: Warning, Line: int(a.at.Line), Job: out.inJob, Key: a.key, Message: a.message, Hint: a.hint}
+		if a.at.Src != nil {
+			r.accepted.first.File = a.at.Src.Name
 		}
 	}
 	r.accepted.sums[sum] = true
 }
 
 // ambiguous marks a value of the job.
-func (b *jobBuilder) ambiguous(n *node, key, message, hint string) {
-	b.ambiguities.mark(b.collector, ambiguity{at: n.pos, key: key, message: message, hint: hint, owner: b.job.Name, value: contentOf(n)})
+func (b *jobBuilder) ambiguous(n *Node, key, message, hint string) {
+	b.ambiguities.mark(b.collector, ambiguity{at: n.Pos, key: key, message: message, hint: hint, owner: b.job.Name, value: contentOf(n)})
 }
 
 // contentOf returns the keys and values of a node, without their positions.
-func contentOf(n *node) string {
+func contentOf(n *Node) string {
 	var text strings.Builder
-	n.each(func(n *node) bool {
-		text.WriteString(strconv.Quote(n.text))
-		for _, e := range n.entries {
-			text.WriteString(e.key + ":")
+	n.Each(func(n *Node) bool {
+		text.WriteString(strconv.Quote(n.Text))
+		for _, e := range n.Entries {
+			text.WriteString(e.Key + ":")
 		}
 		return true
 	})

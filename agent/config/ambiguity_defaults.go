@@ -32,7 +32,7 @@ func (u *defaultsUse) use(f *file) {
 // mailsForCrontabs reports whether a file has the crontabs section, and defaults that can deliver the mail of its entries.
 func mailsForCrontabs(f *file) bool {
 	_, report := defaultMailReport(f.defaults)
-	return report != nil && mappingOf(pos{}, f.sections...).get("crontabs").is(mapping)
+	return report != nil && MappingOf(Pos{}, f.sections...).Get("crontabs").Is(Mapping)
 }
 
 // markUnused marks each defaults section that is not in use.
@@ -42,7 +42,7 @@ func (u *defaultsUse) markUnused(d *decoder) {
 			continue
 		}
 		d.ambiguities.mark(d.collector, ambiguity{
-			at: f.ownDefaults.pos, key: "defaults", owner: f.src.path, value: contentOf(f.ownDefaults.value),
+			at: f.ownDefaults.Pos, key: "defaults", owner: f.src.Path, value: contentOf(f.ownDefaults.Value),
 			message: "these defaults do not apply to any job, because they reach only the jobs in this file and in files that include it",
 			hint:    "to use them, move them to a file such as _defaults.yaml, and include that file in each file with jobs; to keep the jobs as they are, delete them",
 		})

@@ -10,27 +10,27 @@ import (
 )
 
 // checkReadings marks a schedule that other schedulers would read differently. s was parsed from n.
-func (b *jobBuilder) checkReadings(n *node, s *schedule.Schedule) {
-	if n.kind == mapping {
+func (b *jobBuilder) checkReadings(n *Node, s *schedule.Schedule) {
+	if n.Kind == Mapping {
 		b.checkOmittedFields(n)
 	} else {
 		b.checkSixthField(n, s)
 	}
-	if s.DependsOnDayMatch() && b.all.get("dayMatch") == nil {
-		b.ambiguous(n, "schedule", "day of month and day of week are both restricted, so the job needs "+spell(n, "dayMatch"),
+	if s.DependsOnDayMatch() && b.all.Get("dayMatch") == nil {
+		b.ambiguous(n, "schedule", "day of month and day of week are both restricted, so the job needs "+Spell(n, "dayMatch"),
 			"to keep firing only if both match, add "+assignment(n, "dayMatch", "and")+
 				"; to fire if either matches, as cron does, add "+assignment(n, "dayMatch", "or"))
 	}
 }
 
 // checkSixthField marks six fields that end with *. Several schedulers read the first of six fields as the seconds.
-func (b *jobBuilder) checkSixthField(n *node, s *schedule.Schedule) {
+func (b *jobBuilder) checkSixthField(n *Node, s *schedule.Schedule) {
 	resolved := strings.Fields(s.String()) // The value of an H depends on the number of fields.
 	if len(resolved) != 6 || resolved[5] != "*" && resolved[5] != "*/1" {
 		return
 	}
 	hint := "to keep these times, write " + quote(strings.Join(resolved[:5], " "))
-	seven := strings.Join(strings.Fields(n.text), " ") + " *"
+	seven := strings.Join(strings.Fields(n.Text), " ") + " *"
 	if _, err := b.schedules.parse(ResolveHashed(seven, b.job.Name), b.job.DayMatch); err == nil {
 		hint += "; if the first field is meant as seconds, write " + quote(seven)
 	}
@@ -39,14 +39,14 @@ func (b *jobBuilder) checkSixthField(n *node, s *schedule.Schedule) {
 
 // checkOmittedFields marks a mapping that omits the minute or the hour although it has a larger field. The omitted
 // field is *, but {hour: 4} looks like one firing a day. A smaller field that repeats, such as */5, removes the doubt.
-func (b *jobBuilder) checkOmittedFields(n *node) {
+func (b *jobBuilder) checkOmittedFields(n *Node) {
 	var omitted, every, once []string
 	for i, key := range scheduleFields[:3] { // second, minute and hour
-		if strings.ContainsAny(n.str(key), "*/") {
+		if strings.ContainsAny(n.Str(key), "*/") {
 			break
 		}
-		hasLarger := slices.ContainsFunc(scheduleFields[i+1:], func(larger string) bool { return n.get(larger) != nil })
-		if key != "second" && n.get(key) == nil && hasLarger {
+		hasLarger := slices.ContainsFunc(scheduleFields[i+1:], func(larger string) bool { return n.Get(larger) != nil })
+		if key != "second" && n.Get(key) == nil && hasLarger {
 			omitted = append(omitted, key)
 			every, once = append(every, assignment(n, key, `"*"`)), append(once, assignment(n, key, "0"))
 		}
@@ -61,12 +61,12 @@ func (b *jobBuilder) checkOmittedFields(n *node) {
 var hclWord = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
 
 // assignment writes a key and its value in the language of the file of n. HCL needs quotes around a word.
-func assignment(n *node, key, value string) string {
-	if n.src == nil || n.src.dialect != hclDialect {
+func assignment(n *Node, key, value string) string {
+	if n.Src == nil || n.Src.Dialect != HCL {
 		return key + ": " + value
 	}
 	if hclWord().MatchString(value) {
 		value = quote(value)
 	}
-	return spell(n, key) + " = " + value
+	return Spell(n, key) + " = " + value
 }

@@ -33,14 +33,14 @@ const MaxSignersSize = 1 << 20
 var clusterID = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
 
 // applied reads the files of the applied Bundle, if the top-level keys have an apply section.
-func (l *loader) applied(all *node) []*file {
-	section := all.find("apply")
+func (l *loader) applied(all *Node) []*file {
+	section := all.Find("apply")
 	if section == nil || l.sources.Applied == nil {
 		return nil
 	}
 	b, err := l.sources.Applied(l.dataDir(all))
 	if err != nil {
-		l.fail(section.pos, "apply", err.Error(), "apply the files again")
+		l.fail(section.Pos, "apply", err.Error(), "apply the files again")
 	}
 	if b == nil {
 		return nil
@@ -50,29 +50,29 @@ func (l *loader) applied(all *node) []*file {
 }
 
 // apply reads the apply section, which may be nil.
-func (l *loader) apply(e *entry) *Apply {
-	if e == nil || !e.value.get("signers").is(scalar) {
+func (l *loader) apply(e *Entry) *Apply {
+	if e == nil || !e.Value.Get("signers").Is(Scalar) {
 		return nil
 	}
 	const elsewhere = "use a ConfigMap or configuration management to change the jobs; yacron2 plan works without this section"
 	switch c := l.cfg.Cluster; {
 	case c != nil && c.Backend != backendGossip:
-		l.fail(e.pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
+		l.fail(e.Pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
-		l.fail(e.pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
+		l.fail(e.Pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+Spell(e.Value, "electLeader")+" to true")
 	case l.inMemory():
-		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
+		l.warn(e.Pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
 	}
-	n := e.value.get("signers")
-	a := &Apply{Cluster: e.value.str("cluster")}
+	n := e.Value.Get("signers")
+	a := &Apply{Cluster: e.Value.Str("cluster")}
 	if a.Cluster != "" && !clusterID().MatchString(a.Cluster) {
-		l.must(e.value.get("cluster"), "apply.cluster", "at most 128 letters, digits, _, ., : or -")
+		l.must(e.Value.Get("cluster"), "apply.cluster", "at most 128 letters, digits, _, ., : or -")
 	}
-	a.Signers = absolute(n.path())
+	a.Signers = absolute(n.Path())
 	l.disk.watch(a.Signers)
 	text, err := readfile.Regular(l.disk.locate(a.Signers), MaxSignersSize)
 	if err != nil {
-		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
+		l.warn(n.Pos, "apply.signers", "cannot read "+quote(n.Text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
@@ -82,7 +82,7 @@ func (l *loader) apply(e *entry) *Apply {
 			a.Unusable = a.Signers + ": " + message + " (" + hint + ")"
 		}
 	}
-	a.Text, a.Keys = text, signers(l.collector, n.path(), text)
+	a.Text, a.Keys = text, signers(l.collector, n.Path(), text)
 	return a
 }
 
@@ -91,19 +91,19 @@ func (l *loader) apply(e *entry) *Apply {
 func ParseSigners(name string, text []byte) ([]Signer, Diagnostics) {
 	out := newCollector()
 	keys := signers(out, name, text)
-	return keys, out.result(pos{})
+	return keys, out.result(Pos{})
 }
 
 func signers(out *collector, name string, text []byte) (keys []Signer) {
 	const hint = "write one key per line, as in a file KEY.pub"
-	at := inFile(name) // without its text: it may be a private key by mistake
-	text = unixLines(readfile.UTF8(text))
+	at := InFile(name) // without its text: it may be a private key by mistake
+	text = UnixLines(readfile.UTF8(text))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		out.fail(at, "apply.signers", "this is a private key", hint)
 		return nil
 	}
 	for line := range bytes.Lines(text) {
-		at.line++
+		at.Line++
 		line = bytes.TrimSpace(readfile.UTF8(line)) // concatenated files have several byte order marks
 		if len(line) == 0 || line[0] == '#' {
 			continue

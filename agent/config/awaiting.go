@@ -5,7 +5,7 @@ package config
 // settings must load even if the version does not.
 
 // awaitVersion disables a job until a version is applied. unknown describes the reference at the position.
-func (jr *jobReader) awaitVersion(r *rawJob, at pos, key, unknown string) {
+func (jr *jobReader) awaitVersion(r *rawJob, at Pos, key, unknown string) {
 	reason := unknown + ", and no applied version is loaded"
 	jr.add(at, Diagnostic{
 		Severity: Warning, Job: r.job.Name, Key: key, Ignored: r.job.Enabled,
@@ -21,7 +21,7 @@ func (jr *jobReader) awaitVersion(r *rawJob, at pos, key, unknown string) {
 
 // detach disables a step whose chain lacks the job named missing, and makes it a job of its own without firings.
 func (c *chains) detach(r *rawJob, missing string) {
-	c.awaitVersion(r, r.own.get("after").pos, "after", "its chain refers to the unknown job "+quote(missing))
+	c.awaitVersion(r, r.own.Get("after").Pos, "after", "its chain refers to the unknown job "+quote(missing))
 	c.detached[r] = missing
 	r.job.After = nil
 	r.job.ScheduleText = "manual"

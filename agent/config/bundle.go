@@ -46,7 +46,7 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	b, files := l.openDirs(dirs)
 	defer b.close()
 	if files == nil {
-		return nil, nil, l.result(pos{})
+		return nil, nil, l.result(Pos{})
 	}
 	l.files.warnOfSkippedFiles()
 	if l.ErrorCount() == 0 { // a broken file includes nothing
@@ -58,7 +58,7 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		if len(files) == 0 {
 			problem = "this directory has no files that end in .yaml, .yml, .hcl or .crontab"
 		}
-		l.fail(inFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
+		l.fail(InFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
 	}
 	definitions, diags := l.define(files)
 	if diags.HasErrors() {
@@ -74,13 +74,13 @@ func loadDirs(sources Sources) (*Config, Diagnostics) {
 	b, files := l.openDirs(sources.Dirs)
 	defer b.close()
 	if files == nil || l.full {
-		return nil, l.result(pos{})
+		return nil, l.result(Pos{})
 	}
 	cfg := l.assemble(files)
 	if cfg != nil && cfg.Explanation != nil {
 		cfg.Explanation.Settings = slices.DeleteFunc(cfg.Explanation.Settings, isHostSetting)
 	}
-	return cfg, l.result(pos{})
+	return cfg, l.result(Pos{})
 }
 
 // isHostSetting reports whether a value belongs to a section that a Bundle cannot have.
@@ -124,20 +124,20 @@ func (r *fileReader) bundle(b *Bundle) (files []*file) {
 const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.
-func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
-	src := &source{name: b.shown(name), path: bundledPath + name, info: &sourceInfo{bundle: b, public: r.disk.portable}}
-	if f, ok := r.files[src.path]; ok || r.full {
+func (r *fileReader) openBundled(b *Bundle, name string, include *Node) *file {
+	src := &Source{Name: b.shown(name), Path: bundledPath + name, Info: &sourceInfo{bundle: b, public: r.disk.portable}}
+	if f, ok := r.files[src.Path]; ok || r.full {
 		return f
 	}
 	var err error
-	if src.text, err = b.read(name, MaxFileSize); err != nil {
+	if src.Text, err = b.read(name, MaxFileSize); err != nil {
 		r.unreadable(src, include, err)
 		return nil
 	}
 	f := r.read(src)
-	if infoOf(src).secretAt.line > 0 {
+	if infoOf(src).secretAt.Line > 0 {
 		r.warn(infoOf(src).secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
-			"put the secret into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
+			"put the secret into a file on the nodes and use "+src.Spell("fromFile")+" or "+src.Spell("fromEnvVar"))
 	}
 	return f
 }
@@ -153,28 +153,28 @@ func (b *Bundle) shown(name string) string {
 
 // within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
 // leaves the Bundle, and returns "" then.
-func within(out *collector, n *node, key string) string {
-	name, err := nameOf(n.src, n)
+func within(out *collector, n *Node, key string) string {
+	name, err := nameOf(n.Src, n)
 	if err != nil {
-		out.fail(n.pos, key, key+": "+quote(sensitive.WithoutLogin(n.text))+" is not within the directory that is applied",
+		out.fail(n.Pos, key, key+": "+quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
 	}
 	return name
 }
 
 // belongsToHost reports a top-level key that a Bundle must not have.
-func (r *fileReader) belongsToHost(f *file, e entry) bool {
-	if bundleOf(f.src) == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
+func (r *fileReader) belongsToHost(f *file, e Entry) bool {
+	if bundleOf(f.src) == nil || slices.Contains(bundleKeys, e.Key) || fileKeys.key(e.Key) == nil && e.Key != "state" {
 		return false
 	}
-	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key,
-		Message: f.src.spell(e.key) + " belongs to the host, and cannot be applied",
+	r.add(e.Pos, Diagnostic{Severity: Error, Key: e.Key,
+		Message: f.src.Spell(e.Key) + " belongs to the host, and cannot be applied",
 		Hint:    "move it to the configuration of each node; applied files may contain only " + andList(bundleKeys)})
 	return true
 }
 
 // bundled reports whether the job is one of a Bundle.
-func (b *jobBuilder) bundled() bool { return b.own.src != nil && bundleOf(b.own.src) != nil }
+func (b *jobBuilder) bundled() bool { return b.own.Src != nil && bundleOf(b.own.Src) != nil }
 
 // checkMachine rejects a job of a Bundle that this node would have to run, and cannot. An unusable env_file
 // only disables its jobs.
@@ -183,20 +183,20 @@ func (b *jobBuilder) checkMachine() {
 		return
 	}
 	if cause := b.job.DisabledReason; cause != "" && !b.lacksFile {
-		b.fail(cmp.Or(b.all.get("user"), b.all.get("group")).pos, "user", cause, "add it, or restrict the job with nodes")
+		b.fail(cmp.Or(b.all.Get("user"), b.all.Get("group")).Pos, "user", cause, "add it, or restrict the job with nodes")
 	}
-	b.all.each(b.checkSecretFile)
+	b.all.Each(b.checkSecretFile)
 }
 
 // checkSecretFile reports the secret file of a value if it cannot be read. It returns false for a known value.
-func (b *jobBuilder) checkSecretFile(n *node) bool {
-	if n.kind == scalar || b.checkedSecrets[n] {
+func (b *jobBuilder) checkSecretFile(n *Node) bool {
+	if n.Kind == Scalar || b.checkedSecrets[n] {
 		return false
 	}
 	b.checkedSecrets[n] = true // defaults are shared by many jobs
-	if file := n.str("fromFile"); file != "" {
+	if file := n.Str("fromFile"); file != "" {
 		if _, err := (Secret{FromFile: file}).ResolveForReport(); err != nil {
-			b.fail(n.get("fromFile").pos, "fromFile", "cannot read the secret file "+quote(file)+": "+reason(err), "create it on each node that may run the job")
+			b.fail(n.Get("fromFile").Pos, "fromFile", "cannot read the secret file "+quote(file)+": "+reason(err), "create it on each node that may run the job")
 		}
 	}
 	return true

@@ -30,7 +30,7 @@ func (l *loader) openDirs(dirs []string) (*Bundle, []*file) {
 	for _, dir := range dirs {
 		root, err := os.OpenRoot(dir)
 		if err != nil {
-			l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+			l.fail(InFile(dir), "", "cannot read this directory: "+reason(err), "")
 			return b, nil
 		}
 		b.dirs = append(b.dirs, root)

@@ -17,18 +17,18 @@ import (
 // refuseUnshippedProgram refuses a command that starts a file of the directory that is being packed. The nodes would look
 // for that file in the agent's working directory.
 func (b *jobBuilder) refuseUnshippedProgram() {
-	command := b.own.get("command")
-	if !b.bundled() || bundleOf(b.own.src).dirs == nil || command == nil || b.job.WorkingDirectory != "" || b.job.InContainer() {
+	command := b.own.Get("command")
+	if !b.bundled() || bundleOf(b.own.Src).dirs == nil || command == nil || b.job.WorkingDirectory != "" || b.job.InContainer() {
 		return
 	}
 	for _, program := range startedPrograms(b.job.Command) {
 		if !strings.Contains(program, "/") || path.IsAbs(program) {
 			continue
 		}
-		besideJob, _ := nameOf(b.own.src, withText(command, program))
-		if bundleOf(b.own.src).hasOnDisk(besideJob) || bundleOf(b.own.src).hasOnDisk(path.Clean(program)) {
+		besideJob, _ := nameOf(b.own.Src, withText(command, program))
+		if bundleOf(b.own.Src).hasOnDisk(besideJob) || bundleOf(b.own.Src).hasOnDisk(path.Clean(program)) {
 			name := path.Clean(program)
-			b.fail(command.pos, "command", quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
+			b.fail(command.Pos, "command", quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
 				"to deploy it with the job, write script: "+name+", or list it in files and start $"+jobfiles.Variable+"/"+name)
 		}
 	}
@@ -59,7 +59,7 @@ func (l *loader) warnOfLacks(jobs []rawJob) {
 	for _, r := range jobs {
 		if reason := lacks[r.job.Name]; reason != "" {
 			at := cmp.Or(r.commandValue(), r.own)
-			l.add(at.pos, Diagnostic{Severity: Warning, Job: r.job.Name, Key: "command", Message: "the job cannot start: " + reason,
+			l.add(at.Pos, Diagnostic{Severity: Warning, Job: r.job.Name, Key: "command", Message: "the job cannot start: " + reason,
 				Hint: "correct the job, provide what is missing before the job is due, or restrict the job with nodes"})
 		}
 	}

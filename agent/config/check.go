@@ -13,7 +13,7 @@ import (
 // involve several keys are checked later, on the merged values.
 type checker struct {
 	out  *collector
-	src  *source
+	src  *Source
 	path []step // from the root of the file to the current value
 }
 
@@ -41,19 +41,19 @@ func (c checker) at(steps ...step) checker {
 	return c
 }
 
-func (c checker) fail(at pos, message, hint string) {
+func (c checker) fail(at Pos, message, hint string) {
 	c.out.add(at, Diagnostic{Severity: Error, Key: pathString(c.path), Message: message, Hint: hint})
 }
 
 // name returns the last key of the path as the file spells it, for messages.
 func (c checker) name(f *field) string {
 	if f.name != "" {
-		return f.spelled(c.src.dialect)
+		return f.spelled(c.src.Dialect)
 	}
 	entry := ""
 	for _, s := range slices.Backward(c.path) {
 		if s.entry == 0 {
-			return entry + c.src.spell(s.key)
+			return entry + c.src.Spell(s.key)
 		}
 		entry = "entry " + strconv.Itoa(s.entry) + " of "
 	}
@@ -61,40 +61,40 @@ func (c checker) name(f *field) string {
 }
 
 // check reports whether a value and its children have the right form.
-func (c checker) check(n *node, f *field) bool {
+func (c checker) check(n *Node, f *field) bool {
 	form := f.compound()
 	switch {
-	case n.bad || n.repeated || f.kind == anyKind:
-		return !n.bad
-	case f.several != nil && n.kind == list:
+	case n.Bad || n.Repeated || f.kind == anyKind:
+		return !n.Bad
+	case f.several != nil && n.Kind == List:
 		form = f.several
-	case f.kind == eitherKind && n.kind == scalar:
+	case f.kind == eitherKind && n.Kind == Scalar:
 		form = f.elem
 	}
 	if since := cmp.Or(form.since, f.since); since != "" {
-		c.out.noteSetting(c.name(f), n.pos, since)
+		c.out.noteSetting(c.name(f), n.Pos, since)
 	}
-	if n.shortValue {
-		c.out.noteSetting("the short form of "+c.name(f), n.pos, shortFormsSince)
+	if n.ShortValue {
+		c.out.noteSetting("the short form of "+c.name(f), n.Pos, shortFormsSince)
 	}
 	if f.pairs {
 		c.notePathReference(n)
 	}
 	switch {
-	case n.shortValue && f.bare != nil:
+	case n.ShortValue && f.bare != nil:
 		unnamed := *f.bare // Messages name the key that is in the file.
 		unnamed.name = ""
-		return c.check(n.entries[0].value, &unnamed)
-	case n.kind != form.nodeKind() || !form.accepts(n.text):
+		return c.check(n.Entries[0].Value, &unnamed)
+	case n.Kind != form.nodeKind() || !form.accepts(n.Text):
 		c.mismatch(n, f)
 		return false
 	case form.kind == freeMapKind:
 		return c.freeMap(n, form)
-	case n.kind == mapping:
+	case n.Kind == Mapping:
 		return c.mapping(n, form)
 	}
 	ok := true
-	for i, item := range n.items {
+	for i, item := range n.Items {
 		ok = c.at(step{entry: i + 1}).check(item, form.elem) && ok
 	}
 	return ok
@@ -126,66 +126,66 @@ func (f *field) accepts(text string) bool {
 func (f *field) nullable() bool { return f.fallback == nil && !f.required && f.name != "" }
 
 // nodeKind returns the kind of node that the field expects.
-func (f *field) nodeKind() kind {
+func (f *field) nodeKind() Kind {
 	switch f.kind {
 	case mapKind, freeMapKind, secretKind:
-		return mapping
+		return Mapping
 	case listKind:
-		return list
+		return List
 	}
-	return scalar
+	return Scalar
 }
 
-func (c checker) mismatch(n *node, f *field) {
+func (c checker) mismatch(n *Node, f *field) {
 	d := Diagnostic{Severity: Error, Key: pathString(c.path), Hint: c.mismatchHint(n, f)}
-	if f.pairs && n.kind == mapping { // listed has converted all other mappings
-		c.fail(n.pos, c.name(f)+" has the keys of a list entry, but is not a list", "write each variable as NAME: TEXT, or as - {key: NAME, value: TEXT}")
+	if f.pairs && n.Kind == Mapping { // listed has converted all other mappings
+		c.fail(n.Pos, c.name(f)+" has the keys of a list entry, but is not a list", "write each variable as NAME: TEXT, or as - {key: NAME, value: TEXT}")
 		return
 	}
 	got := describeOrNothing(n)
-	if n.kind == scalar && !n.blank() && f.showsValue() {
-		got = quote(n.text)
+	if n.Kind == Scalar && !n.Blank() && f.showsValue() {
+		got = quote(n.Text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
-	c.out.add(n.pos, d)
+	c.out.add(n.Pos, d)
 }
 
-func describeOrNothing(n *node) string {
-	if n.blank() {
+func describeOrNothing(n *Node) string {
+	if n.Blank() {
 		return "nothing"
 	}
 	return describe(n)
 }
 
 // mismatchHint suggests how to write what a value of the wrong form probably means.
-func (c checker) mismatchHint(n *node, f *field) string {
-	inYAML := c.src.dialect == yamlDialect
+func (c checker) mismatchHint(n *Node, f *field) string {
+	inYAML := c.src.Dialect == YAML
 	switch {
-	case n.kind == mapping && inYAML && f.label != "":
+	case n.Kind == Mapping && inYAML && f.label != "":
 		return "begin each entry with a dash: - " + f.label + ": ..."
 	case f.name == "forEach" && inYAML:
 		return "name the variable that receives the values: forEach: {NAME: [a, b]}"
 	case f.name == "forEach":
 		return `name the variable that receives the values: for_each = { NAME = ["a", "b"] }`
-	case n.kind != scalar:
+	case n.Kind != Scalar:
 	case f.kind == secretKind:
-		return "set value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
-	case n.blank() && inYAML && f.nodeKind() == mapping:
+		return "set value, " + c.src.Spell("fromFile") + " or " + c.src.Spell("fromEnvVar") + " below this key"
+	case n.Blank() && inYAML && f.nodeKind() == Mapping:
 		return "remove the key, or write {} for an empty mapping; check the indentation of the lines below"
-	case n.blank() && inYAML && f.kind == listKind:
+	case n.Blank() && inYAML && f.kind == listKind:
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
 	case f.name == "backend":
-		return didYouMean(n.text, f.enum, migrationHints["cluster."+n.text])
+		return didYouMean(n.Text, f.enum, migrationHints["cluster."+n.Text])
 	case f.pairs && inYAML:
 		return "write each variable as NAME: TEXT"
 	case f.kind == enumKind:
-		return cmp.Or(foreignValueHint(f, n.text), didYouMean(n.text, f.enum, ""))
+		return cmp.Or(foreignValueHint(f, n.Text), didYouMean(n.Text, f.enum, ""))
 	case f == reportKeys:
 		return "for a URL, write notify in place of report"
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
-		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
+		return "write " + f.keys[0].spelled(c.src.Dialect) + ": " + quote(n.Text)
 	case f.kind == mapKind && len(f.keys) <= 8:
-		return "valid keys: " + andList(f.keyNames(c.src.dialect))
+		return "valid keys: " + andList(f.keyNames(c.src.Dialect))
 	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
 		return "write a list in brackets, such as [a, b], and quote entries that contain a comma"
 	case f.kind == durationKind && !f.whole:
@@ -194,46 +194,46 @@ func (c checker) mismatchHint(n *node, f *field) string {
 	return ""
 }
 
-func (c checker) freeMap(n *node, f *field) bool {
-	ok := f.maxEntries == 0 || len(n.entries) <= f.maxEntries
+func (c checker) freeMap(n *Node, f *field) bool {
+	ok := f.maxEntries == 0 || len(n.Entries) <= f.maxEntries
 	if !ok {
-		c.fail(n.entries[f.maxEntries].pos, c.name(f)+" can have at most "+strconv.Itoa(f.maxEntries)+" entries", "remove some of them")
-		n.entries = n.entries[:f.maxEntries] // The rest would be copied for each job that inherits it.
+		c.fail(n.Entries[f.maxEntries].Pos, c.name(f)+" can have at most "+strconv.Itoa(f.maxEntries)+" entries", "remove some of them")
+		n.Entries = n.Entries[:f.maxEntries] // The rest would be copied for each job that inherits it.
 	}
-	for _, e := range n.entries {
-		if f.elem != nil && (e.value.kind == mapping || f.elem.kind == listKind) {
-			ok = c.at(step{key: e.key}).check(e.value, f.elem) && ok
-		} else if e.value.kind != scalar {
+	for _, e := range n.Entries {
+		if f.elem != nil && (e.Value.Kind == Mapping || f.elem.kind == listKind) {
+			ok = c.at(step{key: e.Key}).check(e.Value, f.elem) && ok
+		} else if e.Value.Kind != Scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}
 			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
 			} else {
-				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be " + cmp.Or(f.elem, freeValue).noun()
+				d.Message = c.name(f) + ": the value of " + quote(e.Key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
-			c.out.add(e.value.pos, d)
+			c.out.add(e.Value.Pos, d)
 			ok = false
-		} else if infoOf(c.src).public && f.sensitive && sensitive.ClearHeader(e.key) {
-			infoOf(c.src).secretAt = e.value.pos
+		} else if infoOf(c.src).public && f.sensitive && sensitive.ClearHeader(e.Key) {
+			infoOf(c.src).secretAt = e.Value.Pos
 		}
 	}
 	return ok
 }
 
-func (c checker) mapping(n *node, f *field) bool {
+func (c checker) mapping(n *Node, f *field) bool {
 	ok := true
-	for _, e := range n.entries {
-		if k := f.writtenKey(e.key); k == nil {
+	for _, e := range n.Entries {
+		if k := f.writtenKey(e.Key); k == nil {
 			c.unknown(e, f)
 			ok = false
 		} else {
-			ok = c.at(step{key: e.key}).check(e.value, k) && ok
+			ok = c.at(step{key: e.Key}).check(e.Value, k) && ok
 		}
 	}
-	isSet := func(key string) bool { return n.get(key) != nil }
+	isSet := func(key string) bool { return n.Get(key) != nil }
 	var missing []string
 	for _, k := range f.keys {
 		if k.required && !isSet(k.name) && !slices.ContainsFunc(k.instead, isSet) {
-			missing = append(missing, strconv.Quote(k.spelled(c.src.dialect)))
+			missing = append(missing, strconv.Quote(k.spelled(c.src.Dialect)))
 		}
 	}
 	if len(missing) > 0 {
@@ -241,7 +241,7 @@ func (c checker) mapping(n *node, f *field) bool {
 		if f == jobKeys {
 			what = "this job"
 		}
-		c.fail(n.pos, what+" is missing the "+plural(missing, "key ", "keys ")+andList(missing), "")
+		c.fail(n.Pos, what+" is missing the "+plural(missing, "key ", "keys ")+andList(missing), "")
 		ok = false
 	}
 	if f.kind == secretKind {
@@ -251,30 +251,30 @@ func (c checker) mapping(n *node, f *field) bool {
 		}
 	}
 	if v := literalSecret(n, f); v != nil && infoOf(c.src).public {
-		infoOf(c.src).secretAt = v.pos
+		infoOf(c.src).secretAt = v.Pos
 	}
 	return ok
 }
 
 // unknown reports a key that the schema does not have at this place.
-func (c checker) unknown(e entry, f *field) {
-	d, path := c.src.dialect, c.at(step{key: e.key}).path
+func (c checker) unknown(e Entry, f *field) {
+	d, path := c.src.Dialect, c.at(step{key: e.Key}).path
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sensitive })
 	var meant *field
 	var names, places []string
 	var nested, foreign string
 	inJob := f == jobKeys || f == fileKeys.key("defaults")
 	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
-		meant, names, places = f.alias(e.key), spelledAll(f.writable(), d), keyPaths(e.key, d)
-		nested = f.nestedAlias(e.key, d)
+		meant, names, places = f.alias(e.Key), spelledAll(f.writable(), d), keyPaths(e.Key, d)
+		nested = f.nestedAlias(e.Key, d)
 		if inJob {
-			foreign, places = foreignKeyHint(e.key, c.src), placesForJob(e.key, places)
+			foreign, places = foreignKeyHint(e.Key, c.src), placesForJob(e.Key, places)
 		}
 	}
-	if near := nearestKey(e.key, names); meant == nil && near != "" {
+	if near := nearestKey(e.Key, names); meant == nil && near != "" {
 		meant = f.preferred(f.spelledKey(near, d))
 	}
-	isJobKey := jobKeys.spelledKey(c.src.spell(e.key), d) != nil
+	isJobKey := jobKeys.spelledKey(c.src.Spell(e.Key), d) != nil
 	hint, guided := migrationHint(path), true // guided: there is a specific hint
 	switch {
 	case hint != "":
@@ -286,12 +286,12 @@ func (c checker) unknown(e entry, f *field) {
 		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
-	case f == fileKeys && fileKeys.key("defaults").writtenKey(e.key) != nil:
+	case f == fileKeys && fileKeys.key("defaults").writtenKey(e.Key) != nil:
 		hint = "this key belongs to a job, or to defaults for all jobs of the file"
 	case f == fileKeys && isJobKey:
 		hint = "this key belongs to a job: indent it to the same level as the job's other keys"
-	case f == fileKeys && reportKeys.key(e.key) != nil:
-		hint = "this key belongs to notify." + e.key
+	case f == fileKeys && reportKeys.key(e.Key) != nil:
+		hint = "this key belongs to notify." + e.Key
 	case len(places) > 0:
 		hint = c.placeHint(places)
 	case nested != "":
@@ -308,12 +308,12 @@ func (c checker) unknown(e entry, f *field) {
 	} else if len(c.path) > 0 {
 		where = " in " + c.name(f)
 	}
-	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
-	if !plainKey(e.key) || takesSecret && (!guided || e.value.blank()) {
+	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.Key) + where, Hint: hint}
+	if !plainKey(e.Key) || takesSecret && (!guided || e.Value.Blank()) {
 		// The key is probably a misplaced value, which may be a secret.
 		problem.Key, problem.Message = pathString(c.path), "invalid key"+where
 	}
-	c.out.add(e.pos, problem)
+	c.out.add(e.Pos, problem)
 }
 
 // placeHint says where a misplaced key belongs. It chooses the path among places that shares the most leading keys with
@@ -324,7 +324,7 @@ func (c checker) placeHint(places []string) string {
 		if s.entry > 0 {
 			continue
 		}
-		prefix += c.src.spell(s.key) + "."
+		prefix += c.src.Spell(s.key) + "."
 		if i := slices.IndexFunc(places, func(place string) bool { return strings.HasPrefix(place, prefix) }); i >= 0 {
 			best = places[i]
 		}

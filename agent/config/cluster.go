@@ -15,14 +15,14 @@ import (
 // clusterReader reads the cluster section.
 type clusterReader struct {
 	*decoder
-	section *node
+	section *Node
 	c       *Cluster // the result
 }
 
 // readCluster reads the cluster section. Its rules are checked in a fixed order, general ones
 // first; all that are broken are reported.
-func readCluster(d *decoder, s *node) *Cluster {
-	if s.kind != mapping {
+func readCluster(d *decoder, s *Node) *Cluster {
+	if s.Kind != Mapping {
 		return nil
 	}
 	c := decoded[Cluster](d, s, clusterKeys, "cluster.")
@@ -33,20 +33,20 @@ func readCluster(d *decoder, s *node) *Cluster {
 	r.nodeName()
 	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
-		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease backend always has a leader",
+		r.fail(s.Get("distribution").Pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease backend always has a leader",
 			"remove the key, and set distribution: spread for the jobs or in defaults instead")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
-		if n := s.get(block); n != nil && block != c.Backend {
-			r.fail(n.pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
+		if n := s.Get(block); n != nil && block != c.Backend {
+			r.fail(n.Pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
 		}
 	}
 	if c.Backend == backendGossip {
 		r.gossip()
 		return c
 	}
-	switch block := s.get(c.Backend); {
-	case block != nil && block.kind != mapping:
+	switch block := s.Get(c.Backend); {
+	case block != nil && block.Kind != Mapping:
 	case c.Backend == backendKubernetes:
 		r.kubernetes(block)
 	case c.Backend == backendEtcd:
@@ -54,9 +54,9 @@ func readCluster(d *decoder, s *node) *Cluster {
 	default:
 		r.consul(block)
 	}
-	r.tlsFiles(s.get(c.Backend).get("tls"), "cluster."+c.Backend+".tls", TLSStore)
-	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		r.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
+	r.tlsFiles(s.Get(c.Backend).Get("tls"), "cluster."+c.Backend+".tls", TLSStore)
+	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {
+		r.warn(n.Pos, "cluster.electLeader", Spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
 	when, tlsHint := "on the "+c.Backend+" backend", "this block does not apply to the connection to the store; use "+c.Backend+".tls"
@@ -70,17 +70,17 @@ func readCluster(d *decoder, s *node) *Cluster {
 }
 
 func (r *clusterReader) nodeName() {
-	c, at := r.c, cmp.Or(r.section.get("nodeName"), r.section)
-	key := spell(at, "nodeName")
+	c, at := r.c, cmp.Or(r.section.Get("nodeName"), r.section)
+	key := Spell(at, "nodeName")
 	if c.NodeName != "" {
 		if utf8.RuneCountInString(c.NodeName) > 256 || strings.ContainsFunc(c.NodeName, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			r.fail(at.pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
+			r.fail(at.Pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
 		}
 		return
 	}
 	var err error
 	if c.NodeName, err = r.host.Hostname(); err != nil || c.NodeName == "" {
-		r.fail(at.pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
+		r.fail(at.Pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
 	}
 }
 
@@ -88,7 +88,7 @@ func (r *clusterReader) gossip() {
 	g, s := &Gossip{}, r.section
 	r.c.Gossip = g
 	for _, key := range []string{"advertise", "listen", "tls", "peers", "interval", "driftAfter"} {
-		if n := s.get(key); n != nil && n.kind != clusterKeys.key(key).nodeKind() {
+		if n := s.Get(key); n != nil && n.Kind != clusterKeys.key(key).nodeKind() {
 			return // further checks would report misleading errors
 		}
 	}
@@ -97,7 +97,7 @@ func (r *clusterReader) gossip() {
 		r.confined()
 		return
 	}
-	if s.get("advertise") != nil {
+	if s.Get("advertise") != nil {
 		r.advertised()
 		return
 	}
@@ -106,14 +106,14 @@ func (r *clusterReader) gossip() {
 		{"tls", "nodes communicate over mutual TLS: set ca, cert and key"},
 		{"peers", "list the other nodes: peers: [{host: node-b:8443}]"},
 	} {
-		if s.get(need[0]) == nil {
-			r.fail(s.pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
+		if s.Get(need[0]) == nil {
+			r.fail(s.Pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
 		}
 	}
-	t := s.get("tls")
+	t := s.Get("tls")
 	for _, key := range []string{"ca", "cert", "key"} {
-		if n := t.get(key); n.blank() {
-			r.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
+		if n := t.Get(key); n.Blank() {
+			r.fail(n.Pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
 		}
 	}
 	files := r.tlsFiles(t, "cluster.tls", TLSNode)
@@ -128,12 +128,12 @@ func (r *clusterReader) gossip() {
 func (r *clusterReader) withRoster(cause string) {
 	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
-		if n := s.get(key); n != nil {
-			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
+		if n := s.Get(key); n != nil {
+			r.fail(n.Pos, "cluster."+key, Spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
 		}
 	}
-	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		r.fail(n.pos, "cluster.electLeader", "a cluster with "+cause+" always elects a leader", "remove the key")
+	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {
+		r.fail(n.Pos, "cluster.electLeader", "a cluster with "+cause+" always elects a leader", "remove the key")
 	}
 	r.noEffect(s, "cluster.", "with "+cause, "remove the key", "verifyPeerNames")
 	c.ElectLeader, g.VerifyPeerNames = true, false
@@ -143,8 +143,8 @@ func (r *clusterReader) withRoster(cause string) {
 func (r *clusterReader) confined() {
 	r.withRoster("confined")
 	for _, key := range []string{"advertise", "listen"} {
-		if n := r.section.get(key); n != nil {
-			r.fail(n.pos, "cluster."+key, key+" cannot be combined with confined: a confined worker makes only outgoing connections", "remove the key")
+		if n := r.section.Get(key); n != nil {
+			r.fail(n.Pos, "cluster."+key, key+" cannot be combined with confined: a confined worker makes only outgoing connections", "remove the key")
 		}
 	}
 	r.noEffect(r.section, "cluster.", "on a confined worker", "run yacron2 cluster tag on a voter", "tags")
@@ -160,29 +160,29 @@ func (r *clusterReader) advertised() {
 		err = errors.New("other nodes cannot connect to a wildcard address")
 	}
 	if err != nil {
-		r.fail(s.get("advertise").pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
+		r.fail(s.Get("advertise").Pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
 	}
-	if n := s.get("listen"); n == nil {
+	if n := s.Get("listen"); n == nil {
 		g.Listen = "*:" + strconv.Itoa(port)
 	} else if _, _, err := splitHostPort(g.Listen); err != nil {
-		r.fail(n.pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
+		r.fail(n.Pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
 	}
 }
 
 // tags checks the tags of this node.
 func (r *clusterReader) tags() {
-	n := r.section.get("tags")
+	n := r.section.Get("tags")
 	if !election.TagsFit(r.c.Tags) {
-		r.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(election.MaxTagsLength)+" bytes in total", "use fewer or shorter tags")
+		r.fail(n.Pos, "cluster.tags", "the tags have more than "+strconv.Itoa(election.MaxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
 	seen := map[string]bool{}
-	for _, item := range n.elements() {
+	for _, item := range n.Elements() {
 		switch {
-		case !election.ValidTag(item.text):
-			r.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
-		case seen[item.text]:
-			r.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
+		case !election.ValidTag(item.Text):
+			r.fail(item.Pos, "cluster.tags", quote(item.Text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
+		case seen[item.Text]:
+			r.fail(item.Pos, "cluster.tags", "duplicate tag "+item.Text, "remove one of them")
 		}
-		seen[item.text] = true
+		seen[item.Text] = true
 	}
 }

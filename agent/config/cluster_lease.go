@@ -20,45 +20,45 @@ var (
 	leaseNamespace = lazyregexp.New(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
-func (r *clusterReader) kubernetes(b *node) {
+func (r *clusterReader) kubernetes(b *Node) {
 	k := decoded[Kubernetes](r.decoder, b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.")
 	r.c.Kubernetes = k
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
-	if n := b.get("leaseName"); n != nil && (len(n.text) > 253 || !leaseName().MatchString(n.text)) {
-		r.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
+	if n := b.Get("leaseName"); n != nil && (len(n.Text) > 253 || !leaseName().MatchString(n.Text)) {
+		r.fail(n.Pos, "cluster.kubernetes.leaseName", Spell(n, "leaseName")+" "+quote(n.Text)+" is not a valid name for a Lease",
 			"use at most 253 lower-case letters, digits, dashes and dots; each part between dots must begin and end with a letter or digit")
 	}
-	if n := b.get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.text) > 63 || !leaseNamespace().MatchString(n.text)) {
-		r.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
+	if n := b.Get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.Text) > 63 || !leaseNamespace().MatchString(n.Text)) {
+		r.fail(n.Pos, "cluster.kubernetes.leaseNamespace", Spell(n, "leaseNamespace")+" "+quote(n.Text)+" is not a valid name for a namespace",
 			"use at most 63 lower-case letters, digits and dashes, and begin and end with a letter or digit")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
-		n := b.get("apiServer")
-		r.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
+		n := b.Get("apiServer")
+		r.fail(n.Pos, "cluster.kubernetes.apiServer", Spell(n, "apiServer")+" "+quoteURL(n.Text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
 	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
-		r.note(b.get("kubeconfig").pos, "cluster.kubernetes.kubeconfig", "the file "+quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
+		r.note(b.Get("kubeconfig").Pos, "cluster.kubernetes.kubeconfig", "the file "+quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
 			"the file must exist on the agent's machine; a relative path is resolved from the agent's working directory")
 	}
 	r.disk.warnIfWritable(k.Kubeconfig)
-	if n := b.get("clientLibrary"); n != nil {
+	if n := b.Get("clientLibrary"); n != nil {
 		effect := " has no effect: yacron2 has only one Kubernetes client"
-		if n.text == "http" {
+		if n.Text == "http" {
 			effect = " http does not select a different client; its only effect is to reject a kubeconfig that uses a credential plugin"
 		}
-		r.warn(n.pos, "cluster.kubernetes.clientLibrary", spell(n, "clientLibrary")+effect, "remove the key")
+		r.warn(n.Pos, "cluster.kubernetes.clientLibrary", Spell(n, "clientLibrary")+effect, "remove the key")
 	}
 }
 
 // leaseTimes checks that a holder gives up before others may take over.
-func (r *clusterReader) leaseTimes(k *Kubernetes, b *node) {
+func (r *clusterReader) leaseTimes(k *Kubernetes, b *Node) {
 	duration, renew, retry := k.LeaseDuration, k.RenewDeadline, k.RetryPeriod
-	d, rd, rp := spell(b, "leaseDurationSeconds"), spell(b, "renewDeadlineSeconds"), spell(b, "retryPeriodSeconds")
+	d, rd, rp := Spell(b, "leaseDurationSeconds"), Spell(b, "renewDeadlineSeconds"), Spell(b, "retryPeriodSeconds")
 	values := fmt.Sprintf(" (%s %d, %s %d, %s %d)", d, duration/time.Second, rd, renew/time.Second, rp, retry/time.Second)
 	require := func(ok bool, key, message string) {
 		if !ok {
-			r.fail(cmp.Or(b.get(key), b, r.section).pos, "cluster.kubernetes."+key, message+values, "")
+			r.fail(cmp.Or(b.Get(key), b, r.section).Pos, "cluster.kubernetes."+key, message+values, "")
 		}
 	}
 	require(renew > 0, "renewDeadlineSeconds", rd+" must be above 0")
@@ -70,37 +70,37 @@ func (r *clusterReader) leaseTimes(k *Kubernetes, b *node) {
 	}
 }
 
-func (r *clusterReader) etcd(b *node) {
+func (r *clusterReader) etcd(b *Node) {
 	e := decoded[Etcd](r.decoder, b, clusterKeys.key(backendEtcd), "cluster.etcd.")
 	r.c.Etcd = e
 	if e.TTL >= 3*time.Second && e.TTL <= 8*time.Second {
-		r.warn(b.get("ttl").pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
+		r.warn(b.Get("ttl").Pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
 	}
-	endpoints := b.get("endpoints")
+	endpoints := b.Get("endpoints")
 	secure, plain := false, endpoints == nil
 	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
-	} else if endpoints.kind == list && len(endpoints.items) == 0 {
-		r.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
+	} else if endpoints.Kind == List && len(endpoints.Items) == 0 {
+		r.fail(endpoints.Pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
 	}
-	for i, item := range endpoints.elements() {
-		scheme, err := storeURL(item.text)
+	for i, item := range endpoints.Elements() {
+		scheme, err := storeURL(item.Text)
 		if err != nil {
-			r.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
+			r.fail(item.Pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.Text)+": "+err.Error(), "")
 		}
 		secure, plain = secure || scheme == "https", plain || scheme != "https"
 	}
 	r.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
-	password := r.storeSecret(b.get("password"), "cluster.etcd.password")
+	password := r.storeSecret(b.Get("password"), "cluster.etcd.password")
 	if e.Username != "" && !password {
-		r.fail(b.get("username").pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
+		r.fail(b.Get("username").Pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
 	}
 	if e.Username == "" && password {
-		r.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
+		r.warn(b.Get("password").Pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
 	}
 	if (e.Username != "" || password) && plain {
-		at := cmp.Or(b.get("username"), b.get("password"))
-		r.fail(at.pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
+		at := cmp.Or(b.Get("username"), b.Get("password"))
+		r.fail(at.Pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
 	}
 }
 
@@ -125,45 +125,45 @@ func storeURL(address string) (scheme string, err error) {
 }
 
 // storeSecret reports whether a secret is set, and adds an error if it cannot be read.
-func (r *clusterReader) storeSecret(n *node, key string) bool {
+func (r *clusterReader) storeSecret(n *Node, key string) bool {
 	if !secretOf(n).IsSet() {
 		return false
 	}
 	if err := r.disk.resolve(n, key); err != nil {
-		r.fail(n.pos, key, lastKey(key)+": "+err.Error(), "")
+		r.fail(n.Pos, key, lastKey(key)+": "+err.Error(), "")
 	}
 	return true
 }
 
-func (r *clusterReader) consul(b *node) {
+func (r *clusterReader) consul(b *Node) {
 	o := decoded[Consul](r.decoder, b, clusterKeys.key(backendConsul), "cluster.consul.")
 	r.c.Consul = o
 	scheme, err := storeURL(o.Address)
 	if err != nil {
-		r.fail(cmp.Or(b.get("address"), b, r.section).pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
+		r.fail(cmp.Or(b.Get("address"), b, r.section).Pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
 	}
-	switch n := b.get("key"); {
+	switch n := b.Get("key"); {
 	case n == nil:
 	case strings.HasPrefix(o.Key, "/"):
-		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
+		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
 	case path.Clean("/"+o.Key) == "/":
-		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
+		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
 	case strings.ContainsFunc(o.Key, func(r rune) bool { return !unicode.IsPrint(r) }):
-		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
+		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
 	}
 	r.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
-	token := r.storeSecret(b.get("token"), "cluster.consul.token")
+	token := r.storeSecret(b.Get("token"), "cluster.consul.token")
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
-		r.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
+		r.warn(b.Get("token").Pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
 	}
 }
 
 // tlsPair checks the TLS files of a store.
-func (r *clusterReader) tlsPair(b *node, backend string, files TLSFiles, secure bool, what string) {
+func (r *clusterReader) tlsPair(b *Node, backend string, files TLSFiles, secure bool, what string) {
 	if (files.Cert == "") != (files.Key == "") {
-		r.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
+		r.fail(b.Get("tls").Pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
 	}
 	if files != (TLSFiles{}) && !secure {
-		r.fail(b.get("tls").pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
+		r.fail(b.Get("tls").Pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
 	}
 }

@@ -72,13 +72,13 @@ func isLocalhost(host string) bool {
 
 func (r *clusterReader) peers() {
 	c, s := r.c, r.section
-	listen, peers, valid := s.get("listen"), s.get("peers"), true
+	listen, peers, valid := s.Get("listen"), s.Get("peers"), true
 	p := peerList{isHost: map[string]bool{}, nodeName: c.NodeName}
 	if listen != nil {
 		var err error
-		p.listen = listen.text
-		if p.listenHost, p.listenPort, err = splitHostPort(listen.text); err != nil {
-			r.fail(listen.pos, "cluster.listen", "listen "+quote(listen.text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
+		p.listen = listen.Text
+		if p.listenHost, p.listenPort, err = splitHostPort(listen.Text); err != nil {
+			r.fail(listen.Pos, "cluster.listen", "listen "+quote(listen.Text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
 			valid = false
 		}
 	}
@@ -86,17 +86,17 @@ func (r *clusterReader) peers() {
 		return
 	}
 	var alike []string
-	for i, item := range peers.items {
-		n := item.get("host")
-		if !n.is(scalar) {
+	for i, item := range peers.Items {
+		n := item.Get("host")
+		if !n.Is(Scalar) {
 			continue
 		}
-		host, port, err := splitHostPort(n.text)
+		host, port, err := splitHostPort(n.Text)
 		if err != nil {
-			r.fail(n.pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.text)+": "+err.Error(), "e.g. node-b.example.com:8443")
+			r.fail(n.Pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.Text)+": "+err.Error(), "e.g. node-b.example.com:8443")
 			valid = false
-		} else if p.add(n.text, host, port) && p.looksLikeSelf(host, port) {
-			alike = append(alike, n.text)
+		} else if p.add(n.Text, host, port) && p.looksLikeSelf(host, port) {
+			alike = append(alike, n.Text)
 		}
 	}
 	c.Gossip.Peers = p.hosts
@@ -106,27 +106,27 @@ func (r *clusterReader) peers() {
 	size := len(p.hosts) + 1 // with this node
 	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
 	if len(p.self) > 0 {
-		r.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
+		r.note(peers.Pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
-	elect := spell(s, "electLeader")
+	elect := Spell(s, "electLeader")
 	switch {
 	case len(p.hosts) > gossip.MaxPeers:
 		message := fmt.Sprintf("%d peers are listed, and at most %d are supported", len(p.hosts), gossip.MaxPeers)
-		r.fail(peers.pos, "cluster.peers", message, "divide the nodes among several clusters, or use a lease backend")
+		r.fail(peers.Pos, "cluster.peers", message, "divide the nodes among several clusters, or use a lease backend")
 	case c.ElectLeader && size == 2:
-		r.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
+		r.fail(peers.Pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:
-		r.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
+		r.warn(peers.Pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
-		r.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
+		r.warn(peers.Pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
 	}
-	if size > 1 && s.get("electLeader") == nil && r.ErrorCount() == 0 {
-		r.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
+	if size > 1 && s.Get("electLeader") == nil && r.ErrorCount() == 0 {
+		r.note(peers.Pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
 			"set "+elect+": true, with at least three nodes, to run each job on one of them; or set it to false explicitly to silence this warning")
 	}
 	if c.Distribution == election.Spread && !c.ElectLeader {
-		r.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
+		r.warn(s.Get("distribution").Pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
 	}
 }
 

@@ -60,20 +60,20 @@ func cutAssignment(line string) (name, value string, ok bool) {
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
 	Options
-	src *source
+	src *Source
 	crontabScope
-	assigned []entry // variables that are not in the scope yet
+	assigned []Entry // variables that are not in the scope yet
 	entries  []crontabEntry
 	problems Diagnostics
 
-	firstInUTC pos // the first entry that needs a CRON_TZ
+	firstInUTC Pos // the first entry that needs a CRON_TZ
 }
 
 // crontabScope holds the variables that are set above an entry. Consecutive entries share its nodes.
 type crontabScope struct {
-	variables   *node // a mapping
-	environment *node // the same as a list of pairs
-	settings    *node // the crontabSettings among them, so that no entry searches all variables
+	variables   *Node // a mapping
+	environment *Node // the same as a list of pairs
+	settings    *Node // the crontabSettings among them, so that no entry searches all variables
 }
 
 // crontabSettings are the variables that change how an entry is read.
@@ -86,11 +86,11 @@ type crontabEntry struct {
 	dayMatch      schedule.DayMatch
 	command       string    // as written, with the user until takeUsers
 	first         firstWord // of command; set by detectUsers
-	user          *node     // nil without a user column
-	at, commandAt pos
+	user          *Node     // nil without a user column
+	at, commandAt Pos
 	crontabScope
 
-	node  *node  // the job as it would be written in YAML
+	node  *Node  // the job as it would be written in YAML
 	quiet bool   // cronie's -n: only the output of a failed run is mailed
 	input string // standard input: the text after the first unescaped %
 }
@@ -99,44 +99,44 @@ type crontabEntry struct {
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit. The only error is
 // ErrTooManyEntries.
-func readEntries(src *source, options Options) ([]crontabEntry, Diagnostics, error) {
+func readEntries(src *Source, options Options) ([]crontabEntry, Diagnostics, error) {
 	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
-		src.text = blankComments(unixLines(src.text))
+		src.Text = blankComments(UnixLines(src.Text))
 		if ps := checkText(src); ps != nil {
 			return nil, ps, nil
 		}
-	} else if !bytes.Contains(src.text, []byte("\n")) {
-		src.text = unixLines(src.text)
+	} else if !bytes.Contains(src.Text, []byte("\n")) {
+		src.Text = UnixLines(src.Text)
 	}
-	r := crontabReader{Options: options, src: src, variables: &node{kind: mapping}, environment: &node{kind: list}}
+	r := crontabReader{Options: options, src: src, variables: &Node{Kind: Mapping}, environment: &Node{Kind: List}}
 	number, inherited := int32(0), 0
-	for raw := range bytes.Lines(src.text) {
+	for raw := range bytes.Lines(src.Text) {
 		number++
 		line := string(bytes.TrimRight(raw, " \t\r\n\x00")) // a copy, so that no job keeps the whole file in memory
 		if isComment(line) {
 			continue
 		}
 		text := strings.TrimLeft(line, " \t")
-		at := pos{src, number, int32(len(line)-len(text)) + 1}
+		at := Pos{src, number, int32(len(line)-len(text)) + 1}
 		if !utf8.ValidString(text) {
 			r.Out.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
 		if m := matchAssignment(text); m != nil {
 			value := text[m[4]:m[5]]
-			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
+			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.Moved(utf8.RuneCountInString(text[:m[4]])))
 			continue
 		}
 		if len(r.entries)+len(r.problems) >= r.MaxEntries {
 			return nil, nil, ErrTooManyEntries
 		}
 		if len(r.assigned) > 0 {
-			r.variables = mappingOf(pos{}, lastEntries(r.variables.entries, r.assigned)...)
+			r.variables = MappingOf(Pos{}, LastEntries(r.variables.Entries, r.assigned)...)
 			r.environment = withVariables(r.environment, r.assigned)
-			r.assigned = slices.DeleteFunc(r.assigned, func(e entry) bool { return !slices.Contains(crontabSettings, e.key) })
-			r.settings, r.assigned = mappingOf(pos{}, lastEntries(r.settings.members(), r.assigned)...), nil
+			r.assigned = slices.DeleteFunc(r.assigned, func(e Entry) bool { return !slices.Contains(crontabSettings, e.Key) })
+			r.settings, r.assigned = MappingOf(Pos{}, LastEntries(r.settings.Members(), r.assigned)...), nil
 		}
-		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
+		if inherited += len(r.variables.Entries); inherited > crontabMaxInherited && kind != configCrontab {
 			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
 		}
 		r.entry(text, at)
@@ -151,12 +151,12 @@ func readEntries(src *source, options Options) ([]crontabEntry, Diagnostics, err
 	for i := range r.entries {
 		e := &r.entries[i]
 		if word, rest := cutWord(e.command); word == "-n" && r.cronie() {
-			e.quiet, e.commandAt, e.command = true, e.commandAt.moved(len(e.command)-len(rest)), rest
+			e.quiet, e.commandAt, e.command = true, e.commandAt.Moved(len(e.command)-len(rest)), rest
 		}
 		command, input, found := cutInput(e.command, kind != configCrontab && r.Machine.Debian())
 		if found && kind == configCrontab {
 			at := utf8.RuneCountInString(e.command[:len(e.command)-len(input)-1])
-			r.fail(e.commandAt.moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
+			r.fail(e.commandAt.Moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
 				`write \% for a literal %; for input, use a pipe: printf 'one\ntwo\n' | command`)
 			continue
 		}
@@ -174,17 +174,17 @@ func readEntries(src *source, options Options) ([]crontabEntry, Diagnostics, err
 }
 
 // withVariables returns a list of pairs in which the assigned variables are added or replaced.
-func withVariables(pairs *node, assigned []entry) *node {
-	all := slices.Concat(pairs.items, pairsOf(mappingOf(pos{}, assigned...)).items)
-	return &node{kind: list, items: lastByKey(all, func(pair *node) string { return pair.str("key") })}
+func withVariables(pairs *Node, assigned []Entry) *Node {
+	all := slices.Concat(pairs.Items, PairsOf(MappingOf(Pos{}, assigned...)).Items)
+	return &Node{Kind: List, Items: LastByKey(all, func(pair *Node) string { return pair.Str("key") })}
 }
 
-func (r *crontabReader) fail(at pos, message, hint string) {
+func (r *crontabReader) fail(at Pos, message, hint string) {
 	r.problems = append(r.problems, syntaxError(at, message, hint))
 }
 
 // noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
-func (r *crontabReader) noCommand(at pos, hint string) {
+func (r *crontabReader) noCommand(at Pos, hint string) {
 	if r.Kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
@@ -202,14 +202,14 @@ func isComment(line string) bool {
 }
 
 // assign sets a variable for the entries below.
-func (r *crontabReader) assign(name, value string, at, valueAt pos) {
+func (r *crontabReader) assign(name, value string, at, valueAt Pos) {
 	if name == "" {
 		r.Out.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
 		return
 	}
 	if isQuoted(value) {
 		value = value[1 : len(value)-1]
-		valueAt = valueAt.moved(1)
+		valueAt = valueAt.Moved(1)
 	}
 	if local := value == "" && r.cronie(); name == "CRON_TZ" && r.zoned() && !local {
 		if !r.Machine.IsZone(value) {
@@ -218,7 +218,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 		}
 	}
 	r.adviseVariable(name, value, at)
-	r.assigned = append(r.assigned, entry{name, at, &node{pos: valueAt, text: value}})
+	r.assigned = append(r.assigned, Entry{name, at, &Node{Pos: valueAt, Text: value}})
 }
 
 // zoned reports whether CRON_TZ sets the time zone of schedules. Debian's cron only passes it to the
@@ -226,10 +226,10 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 func (r *crontabReader) zoned() bool { return r.Kind == configCrontab || !r.Machine.Debian() }
 
 // entry reads the schedule of a line.
-func (r *crontabReader) entry(text string, at pos) {
+func (r *crontabReader) entry(text string, at Pos) {
 	if len(text) > 1 && text[0] == '-' && text[1] != ' ' && text[1] != '\t' {
 		// An option of cronie: the run is not written to the system's log.
-		text, at = text[1:], at.moved(1)
+		text, at = text[1:], at.Moved(1)
 	}
 	schedule, rest, ok := r.cutSchedule(text, at)
 	if !ok {
@@ -241,30 +241,30 @@ func (r *crontabReader) entry(text string, at pos) {
 	}
 	r.entries = append(r.entries, crontabEntry{
 		schedule: schedule, command: rest, at: at,
-		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), crontabScope: r.crontabScope,
+		commandAt: at.Moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), crontabScope: r.crontabScope,
 	})
 	r.translateSchedule(&r.entries[len(r.entries)-1])
 }
 
 // job builds the job node of an entry.
-func (r *crontabReader) job(e *crontabEntry, command string) *node {
-	name := r.JobName(int(e.at.line))
+func (r *crontabReader) job(e *crontabEntry, command string) *Node {
+	name := r.JobName(int(e.at.Line))
 	r.adviseEntry(name, e)
-	n := mappingOf(e.at,
-		textEntry("name", e.at, name),
-		textEntry("command", e.commandAt, command),
-		textEntry("schedule", e.at, e.schedule),
-		textEntry("dayMatch", e.at, string(e.dayMatch)),
-		entry{"environment", e.at, e.environment},
+	n := MappingOf(e.at,
+		TextEntry("name", e.at, name),
+		TextEntry("command", e.commandAt, command),
+		TextEntry("schedule", e.at, e.schedule),
+		TextEntry("dayMatch", e.at, string(e.dayMatch)),
+		Entry{"environment", e.at, e.environment},
 	)
 	if e.user != nil {
-		n.set(entry{"user", e.at, e.user})
+		n.Set(Entry{"user", e.at, e.user})
 	}
-	if e.settings.str("SHELL") != "" {
-		n.set(entry{"shell", e.at, e.settings.get("SHELL")})
+	if e.settings.Str("SHELL") != "" {
+		n.Set(Entry{"shell", e.at, e.settings.Get("SHELL")})
 	}
-	if e.settings.str("CRON_TZ") != "" && r.zoned() {
-		n.set(entry{"timezone", e.at, e.settings.get("CRON_TZ")})
+	if e.settings.Str("CRON_TZ") != "" && r.zoned() {
+		n.Set(Entry{"timezone", e.at, e.settings.Get("CRON_TZ")})
 	}
 	return n
 }

@@ -14,7 +14,7 @@ import (
 var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns about variables with surprising behaviour.
-func (r *crontabReader) adviseVariable(name, value string, at pos) {
+func (r *crontabReader) adviseVariable(name, value string, at Pos) {
 	switch {
 	case name == "MAILTO" && value != "" && r.Kind == configCrontab && !r.Machine.HasSendmail():
 		r.Out.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
@@ -58,7 +58,7 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 
 // checkZone passes an entry to Options.InUTC if its times depend on a zone that the file does not set.
 func (r *crontabReader) checkZone(e *crontabEntry) {
-	if r.InUTC == nil || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
+	if r.InUTC == nil || e.settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	r.firstInUTC = cmp.Or(r.firstInUTC, e.at)
@@ -80,18 +80,18 @@ func zoned(schedule string) bool {
 
 // adviseTZ warns that TZ, unlike CRON_TZ, does not move the times of the entries below it.
 func (r *crontabReader) adviseTZ(e *crontabEntry) {
-	tz := e.settings.get("TZ")
-	if tz == nil || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
+	tz := e.settings.Get("TZ")
+	if tz == nil || e.settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
-	zone, name := "UTC", strings.TrimPrefix(tz.text, ":")
+	zone, name := "UTC", strings.TrimPrefix(tz.Text, ":")
 	if r.Kind != configCrontab {
 		zone = r.Machine.ZoneName()
 	}
 	if !r.Machine.IsZone(name) || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
-	r.Out.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
+	r.Out.warn(tz.Pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
 		"to schedule in "+name+", write CRON_TZ="+name)
 }
 
@@ -109,7 +109,7 @@ func (r *crontabReader) adviseCommand(e *crontabEntry) {
 			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
-		r.Out.warn(e.commandAt.moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
+		r.Out.warn(e.commandAt.Moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
 			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }

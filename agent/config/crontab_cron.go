@@ -34,7 +34,7 @@ func isCronPath(path string) bool {
 }
 
 // reportCron marks the entries that a running cron reads, and reports them as a problem. at is the position of the section.
-func (m *machineCrontabs) reportCron(at pos) {
+func (m *machineCrontabs) reportCron(at Pos) {
 	if !slices.ContainsFunc(m.cfg.Jobs, isReadByCron) || !m.host.CronRuns() {
 		return
 	}

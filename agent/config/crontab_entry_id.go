@@ -17,7 +17,7 @@ import (
 func assignEntryIDs(jobs []rawJob) {
 	byCommand := map[string][]rawJob{}
 	for _, r := range jobs {
-		if r.own.src.dialect == crontabDialect {
+		if r.own.Src.Dialect == Crontab {
 			id := entryID(r)
 			byCommand[id] = append(byCommand[id], r)
 		}
@@ -25,7 +25,7 @@ func assignEntryIDs(jobs []rawJob) {
 	for command, entries := range byCommand {
 		repeats := map[string]int{}
 		for _, r := range entries {
-			schedule := r.own.str("schedule")
+			schedule := r.own.Str("schedule")
 			repeats[schedule]++
 			exact := entryID(r, schedule, strconv.Itoa(repeats[schedule]))
 			r.job.EntryID = exact
@@ -33,14 +33,14 @@ func assignEntryIDs(jobs []rawJob) {
 				r.job.EntryID = command
 			}
 			r.job.Entry = &history.CrontabEntry{Name: r.job.Name, ID: r.job.EntryID, Command: command, Exact: exact, Position: entryPosition(r)}
-			describeCommand(r.job.Entry, r.own.str("command"), filepath.Base(r.own.src.path), r.own.str("user"), schedule)
+			describeCommand(r.job.Entry, r.own.Str("command"), filepath.Base(r.own.Src.Path), r.own.Str("user"), schedule)
 		}
 	}
 }
 
 // entryPosition returns history.CrontabEntry.Position. The job's name consists of the file and the line number.
 func entryPosition(r rawJob) string {
-	return checksum(r.job.Name, r.own.str("user"), r.own.str("schedule"), programOf(r.own.str("command")))
+	return checksum(r.job.Name, r.own.Str("user"), r.own.Str("schedule"), programOf(r.own.Str("command")))
 }
 
 func checksum(parts ...string) string {
@@ -50,7 +50,7 @@ func checksum(parts ...string) string {
 
 // machineEntry returns jobspec.Job.Entry for an entry of the machine's crontabs. repeats counts the equal lines so far.
 func machineEntry(r rawJob, repeats map[string]int) *history.CrontabEntry {
-	job, file, user := r.job, r.own.src.path, r.own.str("user")
+	job, file, user := r.job, r.own.Src.Path, r.own.Str("user")
 	command := checksum(file, user, job.Command.Line, job.Crontab.Input)
 	line := checksum(command, job.ScheduleText, fmt.Sprintf("%q", job.Environment))
 	repeats[line]++
@@ -84,6 +84,6 @@ func describeCommand(entry *history.CrontabEntry, command, file, user, schedule 
 
 // entryID returns the name of an entry's file, followed by a checksum of its account, its command and further details.
 func entryID(r rawJob, details ...string) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.own.str("user"), r.own.str("command"), details))
-	return fmt.Sprintf("%s#%x", filepath.Base(r.own.src.path), sum[:6])
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.own.Str("user"), r.own.Str("command"), details))
+	return fmt.Sprintf("%s#%x", filepath.Base(r.own.Src.Path), sum[:6])
 }

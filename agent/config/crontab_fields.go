@@ -212,7 +212,7 @@ func (v *cronValues) addRandom(f *cronField, from, to string, seed int) bool {
 func (r *crontabReader) seed(field, item int, command string) int {
 	host, _ := r.Machine.Hostname() // without a name, machines only get the same times
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(strings.Join([]string{strconv.Itoa(field), strconv.Itoa(item), host, r.src.path, command}, "\x00"))) // never fails
+	_, _ = h.Write([]byte(strings.Join([]string{strconv.Itoa(field), strconv.Itoa(item), host, r.src.Path, command}, "\x00"))) // never fails
 	return int(h.Sum32() >> 8)
 }
 

@@ -25,7 +25,7 @@ import (
 type machineCrontabs struct {
 	*jobReader
 	mailer   *report.Mail // sends the output of jobs if there is no sendmail; may be nil
-	session  []entry      // variables of every job
+	session  []Entry      // variables of every job
 	pam      *pam.Service
 	sessions memo[string, run.Session] // by account
 	kind     crontabKind               // of the file being read
@@ -38,36 +38,36 @@ type machineCrontabs struct {
 
 // crontabs reads the section, adds its jobs to the configuration and returns them. defaults are
 // those of the file with the section.
-func (jr *jobReader) crontabs(s *entry, defaults *node, formerAccounts map[string]uint32) []rawJob {
+func (jr *jobReader) crontabs(s *Entry, defaults *Node, formerAccounts map[string]uint32) []rawJob {
 	if runtime.GOOS == "windows" {
-		jr.fail(s.pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
+		jr.fail(s.Pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
 	}
 	m := &machineCrontabs{jobReader: jr, formerAccounts: formerAccounts}
 	m.cfg.CrontabAccounts = map[string]uint32{}
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
-	m.session = append(m.session, textEntry("PATH", pos{}, m.defaultPath()))
-	for _, item := range s.value.get("system").elements() {
+	m.session = append(m.session, TextEntry("PATH", Pos{}, m.defaultPath()))
+	for _, item := range s.Value.Get("system").Elements() {
 		m.path(item, "crontabs.system", systemCrontab)
 	}
-	m.path(s.value.get("users"), "crontabs.users", userCrontab)
+	m.path(s.Value.Get("users"), "crontabs.users", userCrontab)
 	m.addJobs()
-	m.applyOverrides(s.value.get("overrides"))
+	m.applyOverrides(s.Value.Get("overrides"))
 	m.acceptSystemdGuards()
-	m.reportCron(s.pos)
+	m.reportCron(s.Pos)
 	return m.jobs
 }
 
 // path reads the crontab or the directory at one path of the section.
-func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
-	if !n.is(scalar) {
+func (m *machineCrontabs) path(n *Node, key string, kind crontabKind) {
+	if !n.Is(Scalar) {
 		return
 	}
-	if !filepath.IsAbs(n.text) {
-		m.fail(n.pos, key, "crontab paths must be absolute, not "+quote(n.text), "")
+	if !filepath.IsAbs(n.Text) {
+		m.fail(n.Pos, key, "crontab paths must be absolute, not "+quote(n.Text), "")
 		return
 	}
-	root := filepath.Clean(n.text)
+	root := filepath.Clean(n.Text)
 	m.disk.watch(root)
 	m.cfg.Crontabs = append(m.cfg.Crontabs, root)
 	info, err := m.disk.stat(root)
@@ -76,13 +76,13 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	case errors.Is(err, readfile.ErrTimeout):
 		m.ignore(root, "these crontabs are not used: "+reason(err), "")
 	case err != nil:
-		m.warn(n.pos, key, "cannot read "+root+": "+reason(err), "")
+		m.warn(n.Pos, key, "cannot read "+root+": "+reason(err), "")
 	case info.IsDir():
 		m.readDir(root, kind)
 	case kind == systemCrontab:
 		m.readFile(root, root, kind)
 	default:
-		m.warn(inFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
+		m.warn(InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
 	}
 }
 
@@ -103,9 +103,9 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
 		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
-			m.note(inFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
+			m.note(InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
 		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
-			m.note(inFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
+			m.note(InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.readFile(path, root, kind)
 		}
@@ -126,7 +126,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 			m.ignore(path, "this crontab is not used: the account "+quote(account)+" cannot be looked up: "+err.Error(), "")
 			return
 		default:
-			m.warn(inFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
+			m.warn(InFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
 			return
 		}
 		owner = as.UID
@@ -141,12 +141,12 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		return
 	}
 	text = readfile.UTF8(text)
-	src := &source{name: path, path: path, text: text, dialect: crontabDialect}
+	src := &Source{Name: path, Path: path, Text: text, Dialect: Crontab}
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := *m.collector
 	*m.collector = *newCollector()
 	if last := bytes.LastIndexByte(text, '\n') + 1; !isComment(string(text[last:])) && m.host.Debian() {
-		m.fail(src.position(last), "", "the last line does not end with a newline", "add one")
+		m.fail(src.Position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
 	m.addAll(problems)
@@ -186,7 +186,7 @@ func correctionHint(first Diagnostic) string {
 
 // ignore warns that the jobs at a path do not run.
 func (m *machineCrontabs) ignore(path, message, hint string) {
-	m.add(inFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
+	m.add(InFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
 }
 
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists. If the account has
@@ -208,7 +208,7 @@ func (m *machineCrontabs) account(name string) (Account, error) {
 
 // formerCrontabAccounts returns Config.CrontabAccounts from the previous load. After a restart, the accounts come from
 // the data directory.
-func (l *loader) formerCrontabAccounts(top *node) map[string]uint32 {
+func (l *loader) formerCrontabAccounts(top *Node) map[string]uint32 {
 	switch s := l.sources; {
 	case s.Previous != nil:
 		return s.Previous.CrontabAccounts

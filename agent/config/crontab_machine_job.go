@@ -23,25 +23,25 @@ const crontabOutputLines = 100_000
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
 // user column.
 func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
-	user := cmp.Or(e.user, &node{pos: e.commandAt, text: owner})
-	as, lookupErr := m.account(user.text)
+	user := cmp.Or(e.user, &Node{Pos: e.commandAt, Text: owner})
+	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
-		m.fail(user.pos, "user", "there is no account "+quote(user.text)+" on this machine", "")
+		m.fail(user.Pos, "user", "there is no account "+quote(user.Text)+" on this machine", "")
 		return rawJob{}
 	}
 	vars := m.variables(e, as)
 	_, err := m.host.localZone()
-	unnamedZone := err != nil && e.node.get("timezone") == nil
-	set := func(key, text string) { e.node.set(textEntry(key, e.at, text)) }
-	e.node.set(entry{"user", e.at, user})
-	e.node.set(entry{"environment", e.at, pairsOf(vars)})
+	unnamedZone := err != nil && e.node.Get("timezone") == nil
+	set := func(key, text string) { e.node.Set(TextEntry(key, e.at, text)) }
+	e.node.Set(Entry{"user", e.at, user})
+	e.node.Set(Entry{"environment", e.at, PairsOf(vars)})
 	set("clusterPolicy", jobspec.PolicyLocal)
 	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
 	set("captureStdout", "true")
 	set("captureStderr", "false") // it is part of standard output
 	set("saveLimit", strconv.Itoa(crontabOutputLines))
 	set("maxLineLength", strconv.Itoa(jobspec.MailedBytes))
-	if home := vars.str("HOME"); filepath.IsAbs(home) {
+	if home := vars.Str("HOME"); filepath.IsAbs(home) {
 		set("workingDirectory", home)
 	}
 	raw := rawJob{own: e.node, inheritsNothing: true}
@@ -62,17 +62,17 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 
 // variables returns the environment of a job as a mapping: the session's variables, cron's, then the
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
-func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *node {
-	v := func(name, value string) entry { return textEntry(name, e.at, value) }
-	cron := []entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
-	vars := slices.Concat(m.session, cron, e.variables.entries, []entry{v("LOGNAME", as.Login)})
+func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *Node {
+	v := func(name, value string) Entry { return TextEntry(name, e.at, value) }
+	cron := []Entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
+	vars := slices.Concat(m.session, cron, e.variables.Entries, []Entry{v("LOGNAME", as.Login)})
 	if !m.host.Debian() {
 		vars = append(vars, v("USER", as.Login))
 	}
 	for i, old := range vars {
-		vars[i] = v(old.key, old.value.text) // the entry is the origin of all of them
+		vars[i] = v(old.Key, old.Value.Text) // the entry is the origin of all of them
 	}
-	return mappingOf(e.at, lastEntries(vars)...)
+	return MappingOf(e.at, LastEntries(vars)...)
 }
 
 // ubuntu matches /etc/os-release of Ubuntu and its descendants, and oldUbuntu that of releases to 20.04.
@@ -89,7 +89,7 @@ func (m *machineCrontabs) defaultPath() string {
 		return "/usr/bin:/bin:/usr/sbin:/sbin"
 	case ubuntu().Match(release) && !oldUbuntu().Match(release):
 		// Its cron runs with -P and sets no PATH. The fallback is that of systemd's services.
-		return cmp.Or(mappingOf(pos{}, lastEntries(m.session)...).str("PATH"), "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+		return cmp.Or(MappingOf(Pos{}, LastEntries(m.session)...).Str("PATH"), "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
 	return "/usr/bin:/bin"
 }
@@ -115,7 +115,7 @@ func (m *machineCrontabs) addJobs() {
 		taken[j.RenamedFrom]++ // An error would let the owner of a crontab keep the agent from starting.
 	}
 	for _, j := range m.jobs {
-		j.job.Name = machineJobName(j.own.src.path, programOf(j.job.Command.Line))
+		j.job.Name = machineJobName(j.own.Src.Path, programOf(j.job.Command.Line))
 		taken[j.job.Name]++
 	}
 	for _, j := range m.jobs {

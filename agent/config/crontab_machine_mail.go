@@ -15,9 +15,9 @@ var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment, and server
 // is CronMail.Server.
-func (jr *jobReader) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
+func (jr *jobReader) mailHooks(e crontabEntry, vars *Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
 	to := jr.address(vars, "MAILTO")
-	if vars.get("MAILTO") == nil {
+	if vars.Get("MAILTO") == nil {
 		to = as.Login
 	}
 	if strings.TrimSpace(to) == "" {
@@ -25,22 +25,22 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs, se
 	}
 	mail := &report.CronMail{
 		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
-		ContentType: vars.str("CONTENT_TYPE"), TransferEncoding: vars.str("CONTENT_TRANSFER_ENCODING"),
+		ContentType: vars.Str("CONTENT_TYPE"), TransferEncoding: vars.Str("CONTENT_TRANSFER_ENCODING"),
 		Server: server, OnlyNonzeroExit: e.quiet,
 	}
 	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
-		if value := vars.get(name); value != nil {
-			mail.Variables = append(mail.Variables, name+"="+value.text)
+		if value := vars.Get(name); value != nil {
+			mail.Variables = append(mail.Variables, name+"="+value.Text)
 		}
 	}
 	for recipient := range strings.SplitSeq(to, ",") {
 		recipient = strings.TrimSpace(recipient)
 		if !mailRecipient().MatchString(recipient) {
 			shown := recipient
-			if to != vars.str("MAILTO") {
-				shown = vars.str("MAILTO") // the value of a variable may be secret
+			if to != vars.Str("MAILTO") {
+				shown = vars.Str("MAILTO") // the value of a variable may be secret
 			}
-			jr.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(shown)+", which is not an address: the output of this crontab is not mailed",
+			jr.warn(cmp.Or(e.variables.Get("MAILTO"), e.node).Pos, "", "MAILTO contains "+quote(shown)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}
@@ -49,7 +49,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs, se
 	if from := strings.TrimSpace(jr.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
 		mail.From = from
 	} else if from != "" {
-		jr.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(vars.str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
+		jr.warn(cmp.Or(e.variables.Get("MAILFROM"), e.node).Pos, "", "MAILFROM is "+quote(vars.Str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
 	}
 	return &report.Hooks{CronMail: mail}
 }
@@ -57,7 +57,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs, se
 // mailCopiedEntry makes an entry of a crontab among the configuration files mail its output if the crontab sets MAILTO.
 // It changes no key of the job, so the job-set ID stays the same.
 func (b *jobBuilder) mailCopiedEntry() {
-	e, isMailed := b.mailedEntries[b.own.pos]
+	e, isMailed := b.mailedEntries[b.own.Pos]
 	if !isMailed {
 		return
 	}
@@ -71,14 +71,14 @@ var plainReference = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 
 // address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
 // job's variables: the agent's may be secret.
-func (jr *jobReader) address(vars *node, name string) string {
+func (jr *jobReader) address(vars *Node, name string) string {
 	const most = 254
-	text := vars.str(name)
+	text := vars.Str(name)
 	if jr.host.Debian() || len(text) > most {
 		return text
 	}
 	expanded := plainReference().ReplaceAllStringFunc(text, func(ref string) string {
-		value := vars.str(strings.Trim(ref, "${}"))
+		value := vars.Str(strings.Trim(ref, "${}"))
 		return value[:min(len(value), most+1)]
 	})
 	if len(expanded) > most {
@@ -88,7 +88,7 @@ func (jr *jobReader) address(vars *node, name string) string {
 }
 
 // defaultMail returns the mail reporter of the defaults, nil if they have none.
-func (m *machineCrontabs) defaultMail(defaults *node) *report.Mail {
+func (m *machineCrontabs) defaultMail(defaults *Node) *report.Mail {
 	if hook, r := defaultMailReport(defaults); r != nil {
 		return m.mail(r, "defaults."+hook+".report.mail")
 	}
@@ -97,9 +97,9 @@ func (m *machineCrontabs) defaultMail(defaults *node) *report.Mail {
 
 // defaultMailReport returns the first hook of the defaults that sends mail, and its report section. That is nil if
 // there is no such hook.
-func defaultMailReport(defaults *node) (hook string, section *node) {
+func defaultMailReport(defaults *Node) (hook string, section *Node) {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
-		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
+		if r := defaults.Get(hook).Get("report"); r.Get("mail") != nil {
 			return hook, r
 		}
 	}

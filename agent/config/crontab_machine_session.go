@@ -36,21 +36,21 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 		Debian: m.host.Debian(),
 	})
 	for _, n := range service.Notes {
-		at := inFile(n.File)
-		at.line = int32(n.Line)
+		at := InFile(n.File)
+		at.Line = int32(n.Line)
 		m.note(at, "", n.Message, "")
 	}
 	return service
 }
 
 // sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
-func (m *machineCrontabs) sessionVariables() (vars []entry) {
+func (m *machineCrontabs) sessionVariables() (vars []Entry) {
 	for _, name := range pam.EnvironmentFiles {
 		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
 			if variable, value, _ := cutAssignment(line); variable != "" {
-				vars = append(vars, textEntry(variable, pos{}, strings.Trim(value, `"'`)))
+				vars = append(vars, TextEntry(variable, Pos{}, strings.Trim(value, `"'`)))
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func (m *machineCrontabs) sessionVariables() (vars []entry) {
 }
 
 // addSession gives a job what PAM gives it under cron. user is where its account is named.
-func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *node) {
+func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *Node) {
 	if !m.host.Debian() && m.kind == systemCrontab && *as.UID == 0 {
 		return // cronie does not use PAM for these
 	}
@@ -67,6 +67,6 @@ func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *node)
 	})
 	c.Expires, c.Expired = m.pam.Expiry(as.Login)
 	if c.Refusal(m.host.now) != "" {
-		m.warn(inFile(user.src.path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
+		m.warn(InFile(user.Src.Path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
 	}
 }

@@ -20,17 +20,17 @@ const maxOverridePatterns = 1000
 
 // override is one item of crontabs.overrides.
 type override struct {
-	patterns []*node
-	settings *node // a mapping with overridableKeys
+	patterns []*Node
+	settings *Node // a mapping with overridableKeys
 }
 
 // applyOverrides applies crontabs.overrides to the entries, which must have their final names.
-func (m *machineCrontabs) applyOverrides(section *node) {
+func (m *machineCrontabs) applyOverrides(section *Node) {
 	overrides := m.readOverrides(section)
 	if len(overrides) == 0 || m.ErrorCount() > 0 { // an invalid value would be reported again for each entry
 		return
 	}
-	settings := map[string]*node{} // by job name
+	settings := map[string]*Node{} // by job name
 	for _, entry := range m.jobs {
 		settings[entry.job.Name] = nil
 	}
@@ -50,73 +50,73 @@ func (m *machineCrontabs) applyOverrides(section *node) {
 }
 
 // readOverrides reads and checks the items of crontabs.overrides.
-func (m *machineCrontabs) readOverrides(section *node) (overrides []override) {
+func (m *machineCrontabs) readOverrides(section *Node) (overrides []override) {
 	patternCount := 0
-	for _, item := range section.elements() {
-		patterns := item.get("jobs")
-		if !patterns.is(list) {
+	for _, item := range section.Elements() {
+		patterns := item.Get("jobs")
+		if !patterns.Is(List) {
 			continue // The checker has reported the item.
 		}
-		if len(patterns.items) == 0 {
-			m.fail(patterns.pos, "crontabs.overrides.jobs", "jobs is an empty list", `list the names of entries, or "*" for all entries`)
+		if len(patterns.Items) == 0 {
+			m.fail(patterns.Pos, "crontabs.overrides.jobs", "jobs is an empty list", `list the names of entries, or "*" for all entries`)
 		}
-		patternCount += len(patterns.items)
+		patternCount += len(patterns.Items)
 		if patternCount > maxOverridePatterns {
-			m.fail(patterns.pos, "crontabs.overrides.jobs", "the overrides have more than 1,000 patterns in total", "use * to match several entries")
+			m.fail(patterns.Pos, "crontabs.overrides.jobs", "the overrides have more than 1,000 patterns in total", "use * to match several entries")
 			return nil
 		}
 
-		settings := item.clone()
-		settings.entries = slices.DeleteFunc(settings.entries, func(e entry) bool { return overridableKeys.key(e.key) == nil })
+		settings := item.Clone()
+		settings.Entries = slices.DeleteFunc(settings.Entries, func(e Entry) bool { return overridableKeys.key(e.Key) == nil })
 		m.checkOverride(settings)
-		overrides = append(overrides, override{patterns.items, settings})
+		overrides = append(overrides, override{patterns.Items, settings})
 	}
 	return overrides
 }
 
 // checkOverride checks the values of an override even if it matches no entry. Otherwise a later edit of a crontab
 // could make the whole configuration invalid.
-func (m *machineCrontabs) checkOverride(settings *node) {
+func (m *machineCrontabs) checkOverride(settings *Node) {
 	sample := new(m.defaultJob)
 	sample.Local = true
-	m.override(rawJob{own: mappingOf(settings.pos), job: sample}, settings)
+	m.override(rawJob{own: MappingOf(settings.Pos), job: sample}, settings)
 
-	stderr := settings.get("failsWhen").get("producesStderr")
+	stderr := settings.Get("failsWhen").Get("producesStderr")
 	if enabled, _ := parseBool(textOr(stderr, "")); enabled {
-		m.warn(stderr.pos, "crontabs.overrides.failsWhen.producesStderr",
-			spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
-			"to treat any output as a failure, set "+spell(stderr, "producesStdout"))
+		m.warn(stderr.Pos, "crontabs.overrides.failsWhen.producesStderr",
+			Spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
+			"to treat any output as a failure, set "+Spell(stderr, "producesStdout"))
 	}
 }
 
 // mergeIntoMatches merges the settings of an override into the settings of each entry that matches a pattern.
-func (m *machineCrontabs) mergeIntoMatches(byName map[string]*node, pattern, settings *node) {
+func (m *machineCrontabs) mergeIntoMatches(byName map[string]*Node, pattern, settings *Node) {
 	matched := false
 	for name, earlier := range byName {
-		if jobset.Match(pattern.text, name) {
+		if jobset.Match(pattern.Text, name) {
 			byName[name] = merged(earlier, settings, overridableKeys)
 			matched = true
 		}
 	}
 	if !matched {
-		hint := suggest(m.collector, pattern.text, byName, "entries are named FILE:PROGRAM; yacron2 config show lists them")
-		m.note(pattern.pos, "crontabs.overrides.jobs", quote(pattern.text)+" does not match any entry in the machine's crontabs", hint)
+		hint := suggest(m.collector, pattern.Text, byName, "entries are named FILE:PROGRAM; yacron2 config show lists them")
+		m.note(pattern.Pos, "crontabs.overrides.jobs", quote(pattern.Text)+" does not match any entry in the machine's crontabs", hint)
 	}
 }
 
 // override adds settings to an entry that has already been built.
-func (m *machineCrontabs) override(entry rawJob, settings *node) {
+func (m *machineCrontabs) override(entry rawJob, settings *Node) {
 	b := &jobBuilder{m.jobReader, &entry, settings}
 	b.readKeys()
 	b.uses()
 	b.noteBackground()
-	for _, e := range settings.entries {
-		entry.own.set(e) // for config show
+	for _, e := range settings.Entries {
+		entry.own.Set(e) // for config show
 	}
 }
 
 // overriddenSettings lists the overridden keys of an entry for its Definition.
-func overriddenSettings(job *jobspec.Job, settings *node) []Setting {
+func overriddenSettings(job *jobspec.Job, settings *Node) []Setting {
 	d := Definition{Job: job}
 	walk("", overridableKeys, settings, d.addValue)
 	return d.Settings

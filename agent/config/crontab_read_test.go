@@ -28,21 +28,21 @@ func (testMachine) ZoneName() string              { return "UTC" }
 // crontabText formats a parsed crontab: one line per job, then the diagnostics.
 func crontabText(t *testing.T, kind crontabKind, host testMachine, text string) string {
 	t.Helper()
-	jobs, problems, err := readEntries(&source{name: "c", path: "/c", text: []byte(text), dialect: crontabDialect}, Options{
+	jobs, problems, err := readEntries(&Source{Name: "c", Path: "/c", Text: []byte(text), Dialect: Crontab}, Options{
 		Kind: kind, Machine: host, Out: NewCollector(), MaxEntries: 100, ParseSchedule: schedule.Parse,
 		JobName: func(line int) string { return fmt.Sprint("c:", line) },
 	})
 	require.NoError(t, err, "reading the crontab")
 	var b strings.Builder
 	for _, j := range jobs {
-		fmt.Fprintf(&b, "%s|%s|%s|%s", j.node.get("name").text, j.node.str("schedule"), j.node.str("user"), j.node.str("command"))
+		fmt.Fprintf(&b, "%s|%s|%s|%s", j.node.Get("name").Text, j.node.Str("schedule"), j.node.Str("user"), j.node.Str("command"))
 		if j.input != "" {
 			fmt.Fprintf(&b, "|%q", j.input)
 		}
 		b.WriteByte('\n')
 	}
 	for _, p := range problems {
-		fmt.Fprintf(&b, "%d:%d %s\n", p.at.line, p.at.column, p.Message)
+		fmt.Fprintf(&b, "%d:%d %s\n", p.at.Line, p.at.Column, p.Message)
 	}
 	return b.String()
 }

@@ -11,33 +11,33 @@ import (
 )
 
 // parseCrontab reads a crontab among the files of the configuration.
-func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
+func (jr *jobReader) parseCrontab(src *Source) (*Node, Diagnostics) {
 	jobs, problems := jr.readCrontab(src, configCrontab)
-	items := &node{kind: list, pos: pos{src, 1, 1}}
+	items := &Node{Kind: List, Pos: Pos{src, 1, 1}}
 	for i, j := range jobs {
 		if i > 0 && j.environment == jobs[i-1].environment {
 			repeated := *j.environment
-			repeated.repeated = true
-			j.node.find("environment").value = &repeated
+			repeated.Repeated = true
+			j.node.Find("environment").Value = &repeated
 		}
-		if j.settings.str("MAILTO") != "" {
-			jr.mailedEntries[j.node.pos] = j
+		if j.settings.Str("MAILTO") != "" {
+			jr.mailedEntries[j.node.Pos] = j
 		}
-		items.items = append(items.items, j.node)
+		items.Items = append(items.Items, j.node)
 	}
-	return mappingOf(items.pos, entry{"jobs", items.pos, items}), problems
+	return MappingOf(items.Pos, Entry{"jobs", items.Pos, items}), problems
 }
 
 // readCrontab reads the entries of one crontab by the rules of this machine.
-func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+func (jr *jobReader) readCrontab(src *Source, kind crontabKind) ([]crontabEntry, Diagnostics) {
 	options := Options{
 		Kind: kind, Machine: cronHost{jr.host}, Out: &jr.Collector, MaxEntries: MaxJobs, ParseSchedule: jr.schedules.parse,
-		JobName: func(line int) string { return machineJobName(src.path, strconv.Itoa(line)) },
+		JobName: func(line int) string { return machineJobName(src.Path, strconv.Itoa(line)) },
 	}
 	if kind == configCrontab {
-		options.JobName = func(line int) string { return filepath.Base(src.path) + ":" + strconv.Itoa(line) }
+		options.JobName = func(line int) string { return filepath.Base(src.Path) + ":" + strconv.Itoa(line) }
 		if zone := jr.host.zoneOtherThanUTC(); zone != "" {
-			options.InUTC = func(first pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
+			options.InUTC = func(first Pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
 		}
 	}
 	entries, problems, err := readEntries(src, options)
@@ -49,9 +49,9 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 
 // markEntryInUTC marks an entry that runs in UTC, whereas cron would use the machine's zone. All entries of a file are
 // reported at the position of the first, because one line corrects them all.
-func (jr *jobReader) markEntryInUTC(first pos, entry, zone string) {
+func (jr *jobReader) markEntryInUTC(first Pos, entry, zone string) {
 	jr.ambiguities.mark(jr.collector, ambiguity{
-		at: first, key: "schedule", owner: first.src.path, value: entry,
+		at: first, key: "schedule", owner: first.Src.Path, value: entry,
 		message: "without CRON_TZ, this crontab uses UTC, but cron would use the machine's zone, " + zone,
 		hint:    "to keep these times, add the line CRON_TZ=UTC above this entry; for the times of cron, add CRON_TZ=" + zone,
 	})

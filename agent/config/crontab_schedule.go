@@ -32,7 +32,7 @@ func (r *crontabReader) beginsCommand(word string) bool {
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
 // nothing after the first word that is not a time field: commands may hold passwords.
-func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string, ok bool) {
+func (r *crontabReader) cutSchedule(text string, at Pos) (schedule, rest string, ok bool) {
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)
 		if word, _ := cutWord(rest); isTimeField(word) && !r.beginsCommand(word) {

@@ -99,9 +99,9 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if onlyUser().MatchString(word) {
 		return aUser
 	}
-	shell := e.settings.get("SHELL")
+	shell := e.settings.Get("SHELL")
 	if !userName().MatchString(word) || shellWord().MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
-		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.settings.get("BASH_ENV") != nil || e.settings.get("ENV") != nil {
+		shell != nil && shell.Text != "" && !isPOSIXShell(shell.Text) || e.settings.Get("BASH_ENV") != nil || e.settings.Get("ENV") != nil {
 		return aProgram
 	}
 	if r.mayBeProgram(e, word) {
@@ -131,7 +131,7 @@ func (r *crontabReader) mayBeProgram(e *crontabEntry, word string) bool {
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
-	for _, dir := range filepath.SplitList(e.settings.str("PATH")) {
+	for _, dir := range filepath.SplitList(e.settings.Str("PATH")) {
 		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.Machine.Executable(filepath.Join(dir, word)) {
 			return true
 		}
@@ -152,8 +152,8 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		case rest == "":
 			r.noCommand(e.commandAt, quote(word)+" is read as the account: write five time fields, the account and the command")
 		default:
-			e.user = &node{pos: e.commandAt, text: word}
-			e.commandAt = e.commandAt.moved(len(e.command) - len(rest))
+			e.user = &Node{Pos: e.commandAt, Text: word}
+			e.commandAt = e.commandAt.Moved(len(e.command) - len(rest))
 			e.command = rest
 			kept = append(kept, e)
 		}

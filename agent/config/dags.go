@@ -25,88 +25,88 @@ var (
 )
 
 // addDAGs adds the tasks of a `dags` section to a file as jobs.
-func (r *fileReader) addDAGs(f *file, section checker, dags *node) {
+func (r *fileReader) addDAGs(f *file, section checker, dags *Node) {
 	if !section.check(dags, listOf("dags", freeValue)) {
 		return
 	}
-	for i, dag := range dags.items {
+	for i, dag := range dags.Items {
 		c := section.at(step{entry: i + 1})
 		known, inherited := splitKeys(dag, dagKeys)
 		if !c.check(known, dagKeys) || c.refusesShortRetry(inherited) {
 			continue
 		}
-		if dag.get("schedule") == nil {
-			inherited = append(inherited, textEntry("schedule", dag.pos, manualOnly))
+		if dag.Get("schedule") == nil {
+			inherited = append(inherited, TextEntry("schedule", dag.Pos, manualOnly))
 		}
-		name, tasks := dag.get("name").text, listed(dag.get("tasks"), listOf("", taskKeys)).items
+		name, tasks := dag.Get("name").Text, listed(dag.Get("tasks"), listOf("", taskKeys)).Items
 		if slices.ContainsFunc(tasks, firstApproval) {
-			start := mappingOf(dag.pos, textEntry("id", dag.pos, startTask), textEntry("command", dag.pos, "exit 0"))
+			start := MappingOf(dag.Pos, TextEntry("id", dag.Pos, startTask), TextEntry("command", dag.Pos, "exit 0"))
 			tasks = append(slices.Clip(tasks), start)
 		}
-		retain, _ := intOf(dag.get("retainRuns")) // already checked
+		retain, _ := intOf(dag.Get("retainRuns")) // already checked
 		for k, task := range r.counted(f, tasks) {
 			c := c.at(step{key: "tasks"}, step{entry: k + 1})
 			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) && !c.refusesShortRetry(own) {
-				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, sensor: task.str("type") == "sensor", retain: min(retain, math.MaxInt32)})
+				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, sensor: task.Str("type") == "sensor", retain: min(retain, math.MaxInt32)})
 			}
 		}
 	}
 }
 
 // refusesShortRetry reports a job's short key for retries among the entries that a DAG or a task passes on.
-func (c checker) refusesShortRetry(entries []entry) bool {
-	i := slices.IndexFunc(entries, func(e entry) bool { return e.key == "retries" || e.key == "retryDelay" })
+func (c checker) refusesShortRetry(entries []Entry) bool {
+	i := slices.IndexFunc(entries, func(e Entry) bool { return e.Key == "retries" || e.Key == "retryDelay" })
 	if i >= 0 {
 		e := entries[i]
-		c.at(step{key: e.key}).fail(e.pos, e.key+" is not valid at this place in dags", "set retries and retryDelaySeconds in each task")
+		c.at(step{key: e.Key}).fail(e.Pos, e.Key+" is not valid at this place in dags", "set retries and retryDelaySeconds in each task")
 	}
 	return i >= 0
 }
 
 // firstApproval reports whether a task is an approval without dependencies.
-func firstApproval(task *node) bool {
-	return task.str("type") == "approval" && len(task.get("dependsOn").elements()) == 0
+func firstApproval(task *Node) bool {
+	return task.Str("type") == "approval" && len(task.Get("dependsOn").Elements()) == 0
 }
 
 // taskJob makes a job of a task. own and inherited are the keys of the task and of its DAG that are passed on.
-func taskJob(dag string, task *node, own, inherited []entry) *node {
-	job := mappingOf(task.pos)
-	add := func(e entry) {
-		if jobKeys.writtenKey(e.key) == nil || job.get(e.key) == nil {
-			job.entries = append(job.entries, e)
+func taskJob(dag string, task *Node, own, inherited []Entry) *Node {
+	job := MappingOf(task.Pos)
+	add := func(e Entry) {
+		if jobKeys.writtenKey(e.Key) == nil || job.Get(e.Key) == nil {
+			job.Entries = append(job.Entries, e)
 		}
 	}
-	add(textEntry("name", task.get("id").pos, dag+"."+task.get("id").text))
+	add(TextEntry("name", task.Get("id").Pos, dag+"."+task.Get("id").Text))
 	after := taskAfter(dag, task)
-	if len(after.items) > 0 {
-		add(entry{"after", after.pos, after})
+	if len(after.Items) > 0 {
+		add(Entry{"after", after.Pos, after})
 	}
-	kind := task.str("type")
-	onFailure := node{kind: mapping, pos: task.pos}
+	kind := task.Str("type")
+	onFailure := Node{Kind: Mapping, Pos: task.Pos}
 	for _, e := range own {
 		switch {
-		case e.key == "type" && kind == "approval":
-			add(textEntry("approval", e.pos, "true"))
-		case e.key == "type" && (kind == "sensor" || kind == "command" || kind == "task"):
-		case e.key == "onFailure" && kind == "sensor": // only the last attempt of a sensor is a failure
-			add(entry{"onPermanentFailure", e.pos, e.value})
-		case e.key == "onFailure":
-			onFailure = *e.value
+		case e.Key == "type" && kind == "approval":
+			add(TextEntry("approval", e.Pos, "true"))
+		case e.Key == "type" && (kind == "sensor" || kind == "command" || kind == "task"):
+		case e.Key == "onFailure" && kind == "sensor": // only the last attempt of a sensor is a failure
+			add(Entry{"onPermanentFailure", e.Pos, e.Value})
+		case e.Key == "onFailure":
+			onFailure = *e.Value
 		default:
 			add(e)
 		}
 	}
-	if onFailure.get("retry") == nil {
-		onFailure.entries = append(slices.Clip(onFailure.entries), entry{"retry", task.pos, taskRetry(task, kind == "sensor")})
+	if onFailure.Get("retry") == nil {
+		onFailure.Entries = append(slices.Clip(onFailure.Entries), Entry{"retry", task.Pos, taskRetry(task, kind == "sensor")})
 	}
-	add(entry{"onFailure", task.pos, &onFailure})
+	add(Entry{"onFailure", task.Pos, &onFailure})
 	if kind == "sensor" { // only the exit code counts
-		add(entry{"failsWhen", task.pos, mappingOf(task.pos,
-			textEntry("producesStdout", task.pos, "false"), textEntry("producesStderr", task.pos, "false"), textEntry("nonzeroReturn", task.pos, "true"))})
+		add(Entry{"failsWhen", task.Pos, MappingOf(task.Pos,
+			TextEntry("producesStdout", task.Pos, "false"), TextEntry("producesStderr", task.Pos, "false"), TextEntry("nonzeroReturn", task.Pos, "true"))})
 	}
 	for _, e := range inherited {
-		applies := len(after.items) == 0 || e.key == "clusterPolicy" || e.key == "enabled" || e.key == "nodes"
-		if applies && job.get(jobKeys.otherSpelling(e.key)) == nil {
+		applies := len(after.Items) == 0 || e.Key == "clusterPolicy" || e.Key == "enabled" || e.Key == "nodes"
+		if applies && job.Get(jobKeys.otherSpelling(e.Key)) == nil {
 			add(e)
 		}
 	}
@@ -114,23 +114,23 @@ func taskJob(dag string, task *node, own, inherited []entry) *node {
 }
 
 // taskAfter returns the list of the jobs that a task follows.
-func taskAfter(dag string, task *node) *node {
-	after := &node{kind: list, pos: task.pos}
+func taskAfter(dag string, task *Node) *Node {
+	after := &Node{Kind: List, Pos: task.Pos}
 	if firstApproval(task) {
-		after.items = []*node{{pos: task.pos, text: dag + "." + startTask}}
-	} else if before := task.get("dependsOn"); before != nil {
-		after.pos = before.pos
-		for _, id := range before.items {
-			after.items = append(after.items, &node{pos: id.pos, text: dag + "." + id.text})
+		after.Items = []*Node{{Pos: task.Pos, Text: dag + "." + startTask}}
+	} else if before := task.Get("dependsOn"); before != nil {
+		after.Pos = before.Pos
+		for _, id := range before.Items {
+			after.Items = append(after.Items, &Node{Pos: id.Pos, Text: dag + "." + id.Text})
 		}
 	}
 	return after
 }
 
 // taskRetry returns the retry section of a task: a constant delay, regardless of defaults.
-func taskRetry(task *node, sensor bool) *node {
+func taskRetry(task *Node, sensor bool) *Node {
 	number := func(key string, fallback float64) float64 {
-		if x, ok := parseSeconds(task.str(key)); ok {
+		if x, ok := parseSeconds(task.Str(key)); ok {
 			return x
 		}
 		return fallback
@@ -146,10 +146,10 @@ func taskRetry(task *node, sensor bool) *node {
 	if most == 0 {
 		delay, longest, growth = 1, 300, 2 // the built-in values, for the same job-set ID as a job without retries
 	}
-	value := func(key string, x float64) entry {
-		return textEntry(key, task.pos, strconv.FormatFloat(x, 'f', -1, 64))
+	value := func(key string, x float64) Entry {
+		return TextEntry(key, task.Pos, strconv.FormatFloat(x, 'f', -1, 64))
 	}
-	return mappingOf(task.pos,
+	return MappingOf(task.Pos,
 		value("maximumRetries", most), value("initialDelay", delay), value("maximumDelay", longest), value("backoffMultiplier", growth), value("jitter", jitter),
 	)
 }

@@ -148,7 +148,7 @@ func (c *Config) Definition(name string) (Definition, bool) {
 	}
 	written, _, _ := l.gather(files)
 	for _, r := range written {
-		if r.own.str("name") == name {
+		if r.own.Str("name") == name {
 			r.job = job
 			return r.definition(), true
 		}
@@ -178,7 +178,7 @@ func entryDefinition(job *jobspec.Job, overrides []Setting) Definition {
 // define is the end of a portable load.
 func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	if l.full {
-		return nil, l.result(pos{})
+		return nil, l.result(Pos{})
 	}
 	jobs, all, _ := l.gather(roots)
 	l.readAlertSections(all)
@@ -187,24 +187,24 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	}
 	l.jobs.read(jobs)
 	if l.ErrorCount() > 0 {
-		return nil, l.result(pos{})
+		return nil, l.result(Pos{})
 	}
 	list := make([]Definition, len(jobs))
 	for i, r := range jobs {
 		list[i] = r.definition()
 	}
-	return list, l.result(pos{})
+	return list, l.result(Pos{})
 }
 
 // definition lists the keys of a job that was built.
 func (r rawJob) definition() Definition {
 	d := Definition{Job: r.job}
-	if name := r.own.get("name"); name.src != nil {
-		d.Origin = Origin{File: name.src.name, Line: int(name.line)}
+	if name := r.own.Get("name"); name.Src != nil {
+		d.Origin = Origin{File: name.Src.Name, Line: int(name.Line)}
 	}
 	all := r.settings(nil)
 	for _, k := range jobKeys.keys {
-		d.addKey(k, all.get(k.name))
+		d.addKey(k, all.Get(k.name))
 	}
 	for _, f := range r.job.Files.All() {
 		d.Settings = append(d.Settings, Setting{Key: FileKeyPrefix + f.Name, Text: sizeText(len(f.Content)), meaning: f.Sum})
@@ -216,7 +216,7 @@ func (r rawJob) definition() Definition {
 }
 
 // addKey adds a key of the job. Some are compared by their effect, which depends on other files too.
-func (d *Definition) addKey(k *field, n *node) {
+func (d *Definition) addKey(k *field, n *Node) {
 	if n == nil {
 		return
 	}
@@ -226,7 +226,7 @@ func (d *Definition) addKey(k *field, n *node) {
 	case "schedule":
 		d.Settings = append(d.Settings, Setting{Key: k.name, Text: d.Job.ScheduleText, meaning: d.Job.Schedule.OnWorkingDays("").Canonical()})
 	case "except":
-		d.Settings = append(d.Settings, Setting{Key: k.name, Text: listText(texts(n.oneOrMany())), meaning: dates})
+		d.Settings = append(d.Settings, Setting{Key: k.name, Text: listText(texts(n.OneOrMany())), meaning: dates})
 	case "splay":
 		if d.Job.Splay > 0 { // one from defaults does not apply to all jobs
 			walk(k.name, k, n, d.addValue)
@@ -234,7 +234,7 @@ func (d *Definition) addKey(k *field, n *node) {
 	case "parameters":
 		walk(k.name, k, n, hiding(secretDefaults(d.Job), d.addValue))
 	case "after", "nodes":
-		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.items)))), false)
+		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.Items)))), false)
 	case "uses":
 		for _, limit := range d.Job.Uses {
 			text := "1 of " + strconv.Itoa(limit.Slots)
@@ -249,15 +249,15 @@ func (d *Definition) addKey(k *field, n *node) {
 }
 
 // addValue is the visitor of walk. It adds a scalar, or a list of them.
-func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
+func (d *Definition) addValue(path string, f *field, n *Node) (descend bool) {
 	switch {
 	case n == nil:
-	case n.kind == scalar:
-		if text := normalText(f, n.text); f.fallback == nil || f.explicit || d.overridesImplied(path) || text != normalText(f, *f.fallback) {
+	case n.Kind == Scalar:
+		if text := normalText(f, n.Text); f.fallback == nil || f.explicit || d.overridesImplied(path) || text != normalText(f, *f.fallback) {
 			d.add(path, text, f.sensitive)
 		}
-	case n.kind == list && !f.pairs && !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }):
-		d.add(path, listText(texts(n.items)), f.sensitive || f.listElem().sensitive)
+	case n.Kind == List && !f.pairs && !slices.ContainsFunc(n.Items, func(item *Node) bool { return item.Kind != Scalar }):
+		d.add(path, listText(texts(n.Items)), f.sensitive || f.listElem().sensitive)
 	default:
 		return true
 	}

@@ -13,7 +13,7 @@ const maxDiagnostics = 1000
 
 // maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
 // whole line, which may be a whole generated file. Further problems in it have no excerpt.
-const maxMasked = 10 * maxLineText
+const maxMasked = 10 * MaxLineText
 
 // Collector gathers diagnostics, and merges those that differ only in Diagnostic.Job.
 type Collector struct {
@@ -60,14 +60,14 @@ type seenKey struct {
 }
 
 type familyKey struct {
-	at          pos
+	at          Pos
 	family, key string
 	severity    Severity
 }
 
 // messageInFamily returns the message under which a problem is counted. A message can contain a value that differs
 // within a family, so a job takes the message that an earlier job of its definition had at the same place.
-func (c *Collector) messageInFamily(at pos, d Diagnostic) string {
+func (c *Collector) messageInFamily(at Pos, d Diagnostic) string {
 	key := familyKey{at, c.familyOf[d.Job], d.Key, d.Severity}
 	if key.family == "" {
 		return d.Message
@@ -83,11 +83,11 @@ func (c *Collector) messageInFamily(at pos, d Diagnostic) string {
 }
 
 // add records one problem at a position.
-func (c *Collector) add(at pos, d Diagnostic) {
-	if at.src != nil {
-		d.File, d.Line, d.Column = at.src.name, int(at.line), int(at.column)
+func (c *Collector) add(at Pos, d Diagnostic) {
+	if at.Src != nil {
+		d.File, d.Line, d.Column = at.Src.Name, int(at.Line), int(at.Column)
 	}
-	if d.Job == "" && at.line > 0 {
+	if d.Job == "" && at.Line > 0 {
 		d.Job = c.inJob
 	}
 	c.added++
@@ -113,22 +113,22 @@ func (c *Collector) add(at pos, d Diagnostic) {
 }
 
 // fail records an error.
-func (c *Collector) fail(at pos, key, message, hint string) {
+func (c *Collector) fail(at Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
 }
 
 // failHidden reports a problem in a line that may hold a secret, and does not show the line.
-func (c *Collector) failHidden(at pos, key, message string) {
+func (c *Collector) failHidden(at Pos, key, message string) {
 	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
 }
 
 // warn records a warning.
-func (c *Collector) warn(at pos, key, message, hint string) {
+func (c *Collector) warn(at Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
 }
 
 // note records a note.
-func (c *Collector) note(at pos, key, message, hint string) {
+func (c *Collector) note(at Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
 }
 
@@ -142,12 +142,12 @@ func (c *Collector) addAll(problems Diagnostics) {
 // Section is a top-level key and its position. The zero value is no section.
 type Section struct {
 	Key string
-	At  pos
+	At  Pos
 }
 
 // contains reports whether a diagnostic is about a key below the section.
 func (s Section) contains(d *Diagnostic) bool {
-	return s.At.src != nil && d.File == s.At.src.name && strings.HasPrefix(d.Key, s.Key+".")
+	return s.At.Src != nil && d.File == s.At.Src.Name && strings.HasPrefix(d.Key, s.Key+".")
 }
 
 // Result adds the masked source lines and sorts the diagnostics by file and line. Those of the section unsorted stay
@@ -157,21 +157,21 @@ func (c *Collector) Result(mask Masker, unsorted Section) Diagnostics {
 	for _, d := range c.list {
 		files[d.File] = cmp.Or(files[d.File], len(files)+1)
 	}
-	masked := map[pos]int{} // bytes, by line
+	masked := map[Pos]int{} // bytes, by line
 	for i := range c.list {
 		d := &c.list[i]
-		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
-			d.Source, d.caret = excerpt(line.src, d.Line, d.Column, mask)
-			masked[line] += len(line.src.line(d.Line))
+		if line := (Pos{Src: d.at.Src, Line: d.at.Line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
+			d.Source, d.caret = excerpt(line.Src, d.Line, d.Column, mask)
+			masked[line] += len(line.Src.Line(d.Line))
 		}
 		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
-			d.Hint = hintInvisible(d.at.src.line(d.Line), d.Hint)
+			d.Hint = hintInvisible(d.at.Src.Line(d.Line), d.Hint)
 		}
-		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
+		d.at = Pos{} // diagnostics outlive the load and must not keep the files in memory
 	}
 	line := func(d *Diagnostic) int {
 		if unsorted.contains(d) {
-			return int(unsorted.At.line)
+			return int(unsorted.At.Line)
 		}
 		return d.Line
 	}

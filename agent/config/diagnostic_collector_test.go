@@ -11,10 +11,10 @@ func TestManyNotesLeaveTheWarningsAlone(t *testing.T) {
 	for warnings := range 2 {
 		out := NewCollector()
 		for i := range maxDiagnostics + 5 {
-			out.note(pos{}, "", fmt.Sprint("note ", i), "")
+			out.note(Pos{}, "", fmt.Sprint("note ", i), "")
 		}
 		for range warnings {
-			out.warn(pos{}, "", "real", "")
+			out.warn(Pos{}, "", "real", "")
 		}
 		ds := out.Result(nil, Section{})
 		if got := ds.Warnings().Reasons(); got != strings.Repeat("real", warnings) || ds[len(ds)-1].Error() != "note: 5 more problems are not shown" {

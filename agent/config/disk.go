@@ -66,7 +66,7 @@ func (d *disk) content(path string, read func(path string, limit int64) ([]byte,
 
 // warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if
 // the file is inaccessible. An empty path is ignored.
-func (d *disk) warnIfPublic(at *node, key, path string, missing bool) {
+func (d *disk) warnIfPublic(at *Node, key, path string, missing bool) {
 	if path == "" || d.portable {
 		return
 	}
@@ -75,13 +75,13 @@ func (d *disk) warnIfPublic(at *node, key, path string, missing bool) {
 		d.warnIfMissing(at, key, path)
 	}
 	if info, err := d.stat(path); err == nil && readableByAll(info) {
-		d.out.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
+		d.out.warn(at.Pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
 	}
 	d.warnIfWritable(path)
 }
 
 // warnIfMissing warns if a file that is read later is inaccessible now. An empty path is ignored.
-func (d *disk) warnIfMissing(at *node, key, path string) {
+func (d *disk) warnIfMissing(at *Node, key, path string) {
 	if path == "" || d.portable {
 		return
 	}
@@ -93,7 +93,7 @@ func (d *disk) warnIfMissing(at *node, key, path string) {
 	if errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(path) {
 		hint = "the path is relative to the working directory of the agent"
 	}
-	d.out.warn(at.pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
+	d.out.warn(at.Pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
 }
 
 // warnIfWritable warns if another account can change one of these files. Empty paths are ignored.
@@ -126,7 +126,7 @@ func (d *disk) checkWriters(path string, listed bool) bool {
 		ownerOnly := info.IsDir() && info.Mode()&fs.ModeSticky != 0 && !listed
 		if message, hint := othersCanChange(path, info, ownerOnly); message != "" {
 			safe = false
-			d.out.warn(inFile(path), "", message, hint)
+			d.out.warn(InFile(path), "", message, hint)
 		}
 	}
 	d.safePaths[path] = safe
@@ -134,7 +134,7 @@ func (d *disk) checkWriters(path string, listed bool) bool {
 }
 
 // resolve checks the permissions of a secret's file, and returns an error if the secret cannot be read.
-func (d *disk) resolve(n *node, key string) error {
+func (d *disk) resolve(n *Node, key string) error {
 	s := secretOf(n)
 	d.warnIfPublic(n, key, s.FromFile, false)
 	_, err := s.Resolve()

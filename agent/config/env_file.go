@@ -12,30 +12,30 @@ import (
 
 // envFile reads an env_file. The path is relative to the configuration file or, as
 // a fallback, to the working directory.
-func (b *jobBuilder) envFile(n *node) envFile {
-	path := n.text
+func (b *jobBuilder) envFile(n *Node) envFile {
+	path := n.Text
 	if path == "" {
-		b.fail(n.pos, "env_file", "env_file is blank", "remove the key")
+		b.fail(n.Pos, "env_file", "env_file is blank", "remove the key")
 		return envFile{}
 	}
 	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
-		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
+		b.fail(n.Pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
 		return envFile{}
 	}
 	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
 	if b.disk.portable || unused {
 		return envFile{}
 	}
-	if !filepath.IsAbs(path) && n.src != nil {
-		path = filepath.Join(filepath.Dir(n.src.path), path)
+	if !filepath.IsAbs(path) && n.Src != nil {
+		path = filepath.Join(filepath.Dir(n.Src.Path), path)
 	}
-	b.job.EnvFile = n.text
+	b.job.EnvFile = n.Text
 	f, err := b.envFiles.get(path, func(path string) (envFile, error) { return b.loadEnvFile(n, path) })
 	if err != nil {
 		return b.unusableEnvFile(n, path, err)
 	}
 	if f.outside {
-		b.warn(n.pos, "env_file", "env_file "+n.text+" was found in the working directory of the agent, not next to this file",
+		b.warn(n.Pos, "env_file", "env_file "+n.Text+" was found in the working directory of the agent, not next to this file",
 			"move it next to this file, or write its absolute path")
 	}
 	b.cfg.envFiles.values[path] = f
@@ -50,8 +50,8 @@ type envFiles struct {
 
 // unusableEnvFile reports an env_file that cannot be read, and returns its earlier values, if there are any. Such a file
 // belongs to an application and changes without the jobs, so an agent still loads the rest of its configuration.
-func (b *jobBuilder) unusableEnvFile(n *node, path string, err error) envFile {
-	problem := fileProblem{at: n.pos, key: "env_file", message: "env_file " + n.text + ": " + reason(err)}
+func (b *jobBuilder) unusableEnvFile(n *Node, path string, err error) envFile {
+	problem := fileProblem{at: n.Pos, key: "env_file", message: "env_file " + n.Text + ": " + reason(err)}
 	needed := !b.job.Approval && !b.job.Excluded
 	b.cfg.envFiles.unusable[path] = true
 	earlier, wasRead := b.earlierEnvFiles[path]
@@ -93,11 +93,11 @@ func (c *Config) EnvFileRecovered() bool {
 }
 
 // loadEnvFile reads the file that n names, and adds the warnings that are given once per file.
-func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
+func (b *jobBuilder) loadEnvFile(n *Node, path string) (envFile, error) {
 	b.disk.watch(path)
 	f, err := readEnvFile(b.disk.locate(path))
-	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(n.text) {
-		path = n.text
+	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(n.Text) {
+		path = n.Text
 		b.disk.watch(path)
 		f, err = readEnvFile(b.disk.locate(path))
 		f.outside = true
@@ -110,11 +110,11 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.skipped) > 0 {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": skipped "+linesText(f.skipped)+": not a valid shell variable name, or an export whose value is not literal",
+		b.warn(n.Pos, "env_file", "env_file "+n.Text+": skipped "+linesText(f.skipped)+": not a valid shell variable name, or an export whose value is not literal",
 			"write NAME=value without spaces in the name; after export, write one variable with a literal value")
 	}
 	if f.invisible != "" {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
+		b.warn(n.Pos, "env_file", "env_file "+n.Text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
 	}
 	b.noteForeignSyntax(n, f)
 	return f, nil
@@ -124,16 +124,16 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 func (b *jobBuilder) warnOfSkippedVariables() {
 	for _, name := range b.missingVariables(b.job.SkippedVariables) {
 		if _, isInherited := os.LookupEnv(name); !isInherited {
-			b.warn(b.commandValue().pos, "command", "the job cannot start: "+b.job.SkippedText(name), jobspec.SkippedHint(name))
+			b.warn(b.commandValue().Pos, "command", "the job cannot start: "+b.job.SkippedText(name), jobspec.SkippedHint(name))
 		}
 	}
 }
 
 // noteForeignSyntax notes the lines of an env_file that Compose, systemd or a shell would read differently.
-func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
+func (b *jobBuilder) noteForeignSyntax(n *Node, f envFile) {
 	note := func(lines []string, message, hint string) {
 		if len(lines) > 0 {
-			b.note(n.pos, "env_file", "env_file "+n.text+": "+linesText(lines)+": "+message, hint)
+			b.note(n.Pos, "env_file", "env_file "+n.Text+": "+linesText(lines)+": "+message, hint)
 		}
 	}
 	note(f.quoted, "the quotes are part of the value", "enclose the whole value in one pair of quotes")

@@ -64,7 +64,7 @@ func readEnvFile(path string) (envFile, error) {
 	if err != nil {
 		return envFile{}, err
 	}
-	text := strings.ReplaceAll(string(unixLines(readfile.UTF8(content))), "\r\n", "\n")
+	text := strings.ReplaceAll(string(UnixLines(readfile.UTF8(content))), "\r\n", "\n")
 
 	var f envFile
 	for line, rest := 1, text; rest != ""; {

@@ -12,7 +12,7 @@ import (
 // sharedEnv is the environment of a job, with its inputs.
 type sharedEnv struct {
 	file envFile
-	list []*node
+	list []*Node
 	vars []jobspec.EnvVar
 
 	written, lines []string // see envFile.writtenNames
@@ -22,11 +22,11 @@ type sharedEnv struct {
 // Consecutive jobs with the same inputs share the result.
 func (b *jobBuilder) environment() {
 	var file envFile
-	if n := b.all.get("env_file"); n.is(scalar) {
+	if n := b.all.Get("env_file"); n.Is(Scalar) {
 		file = b.envFile(n)
 	}
 	b.job.SkippedVariables = file.skippedNames
-	items, problems := b.all.get("environment").elements(), b.Count()
+	items, problems := b.all.Get("environment").Elements(), b.Count()
 	sameFile := identical(file.vars, b.lastEnv.file.vars) && identical(file.idNames.names, b.lastEnv.file.idNames.names)
 	if sameFile && identical(items, b.lastEnv.list) {
 		b.job.Environment = b.lastEnv.vars
@@ -42,7 +42,7 @@ func (b *jobBuilder) environment() {
 	pathOverFile(file.vars, vars[len(file.vars):])
 	written, lines := file.writtenNames(vars[len(file.vars):])
 	b.job.Implied.WrittenNames, b.job.Implied.LineNames = written, lines
-	b.job.Environment = lastByKey(vars, nameOfVariable)
+	b.job.Environment = LastByKey(vars, nameOfVariable)
 	// An environment with problems is not shared, because the problems are counted for each job.
 	if b.Count() == problems {
 		b.lastEnv = sharedEnv{file, items, b.job.Environment, written, lines}
@@ -54,73 +54,73 @@ func (b *jobBuilder) environment() {
 func nameOfVariable(v jobspec.EnvVar) string { return v.Key }
 
 // variable reads one entry of environment: a name with a value, or with the source of its value.
-func (b *jobBuilder) variable(item *node) (v jobspec.EnvVar, ok bool) {
-	key := item.get("key")
-	sources := slices.DeleteFunc(slices.Clone(item.entries), func(e entry) bool { return !isSecretSource(e.key) })
-	if !key.is(scalar) || slices.ContainsFunc(sources, func(e entry) bool { return e.value.kind != scalar }) {
+func (b *jobBuilder) variable(item *Node) (v jobspec.EnvVar, ok bool) {
+	key := item.Get("key")
+	sources := slices.DeleteFunc(slices.Clone(item.Entries), func(e Entry) bool { return !IsSecretSource(e.Key) })
+	if !key.Is(Scalar) || slices.ContainsFunc(sources, func(e Entry) bool { return e.Value.Kind != Scalar }) {
 		return v, false // The checker reports the error.
 	}
-	if strings.ContainsAny(key.text, "=\x00") {
-		b.failHidden(key.pos, "environment", "a variable name cannot contain = or NUL")
+	if strings.ContainsAny(key.Text, "=\x00") {
+		b.failHidden(key.Pos, "environment", "a variable name cannot contain = or NUL")
 		return v, false
 	}
-	v = jobspec.EnvVar{Key: key.text, Secrecy: secrecyOf(item)}
+	v = jobspec.EnvVar{Key: key.Text, Secrecy: secrecyOf(item)}
 	switch len(sources) {
 	case 0:
-		b.failHidden(item.pos, "environment", "this variable is missing the key value")
+		b.failHidden(item.Pos, "environment", "this variable is missing the key value")
 	case 1:
-		b.variableSource(&v, sources[0], item.get("default"))
+		b.variableSource(&v, sources[0], item.Get("default"))
 	default:
-		either := spell(item, sources[0].key) + " or " + spell(item, sources[1].key)
-		b.failHidden(item.pos, "environment", "a variable has either "+either+", not both")
+		either := Spell(item, sources[0].Key) + " or " + Spell(item, sources[1].Key)
+		b.failHidden(item.Pos, "environment", "a variable has either "+either+", not both")
 	}
 	return v, true
 }
 
 // variableSource reads the key "value", "fromEnvVar" or "fromFile" of a variable. fallback is the
 // variable's key "default", and may be nil.
-func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry, fallback *node) {
-	n := source.value
-	if fallback != nil && source.key != "fromEnvVar" {
-		b.failHidden(fallback.pos, "environment", "only a variable with "+spell(n, "fromEnvVar")+" can have a default")
+func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source Entry, fallback *Node) {
+	n := source.Value
+	if fallback != nil && source.Key != "fromEnvVar" {
+		b.failHidden(fallback.Pos, "environment", "only a variable with "+Spell(n, "fromEnvVar")+" can have a default")
 	}
-	switch source.key {
+	switch source.Key {
 	case "value":
-		v.Value = n.text
-		if strings.Contains(n.text, "\x00") {
-			b.failHidden(n.pos, "environment", "the value of this variable contains a NUL character")
+		v.Value = n.Text
+		if strings.Contains(n.Text, "\x00") {
+			b.failHidden(n.Pos, "environment", "the value of this variable contains a NUL character")
 		}
 	case "fromEnvVar":
 		b.copyVariable(v, n, fallback)
 	case "fromFile":
-		v.FromFile = n.text
+		v.FromFile = n.Text
 		switch {
-		case n.blank() && !n.bad:
-			b.fail(n.pos, "environment", spell(n, "fromFile")+" is blank", "write the path of the file with the value")
+		case n.Blank() && !n.Bad:
+			b.fail(n.Pos, "environment", Spell(n, "fromFile")+" is blank", "write the path of the file with the value")
 		case b.job.Excluded: // Only the nodes that run the job need the file.
 		case v.Secrecy == jobspec.SecretNever:
-			b.disk.warnIfMissing(n, "environment", n.text)
+			b.disk.warnIfMissing(n, "environment", n.Text)
 		default:
-			b.disk.warnIfPublic(n, "environment", n.text, true)
+			b.disk.warnIfPublic(n, "environment", n.Text, true)
 		}
 	}
 }
 
 // copyVariable gives v the value of the agent's variable that name refers to. If that variable is
 // not set, it uses fallback, which may be nil.
-func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *node) {
+func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *Node) {
 	if strings.Contains(textOr(fallback, ""), "\x00") {
-		b.failHidden(fallback.pos, "environment", "the default of this variable contains a NUL character")
+		b.failHidden(fallback.Pos, "environment", "the default of this variable contains a NUL character")
 	}
-	value, isSet := os.LookupEnv(name.text)
+	value, isSet := os.LookupEnv(name.Text)
 	switch {
 	case isSet:
 		v.Value = value
 	case fallback != nil:
-		v.Value = fallback.text
+		v.Value = fallback.Text
 	case !b.disk.portable:
-		v.MissingSource = cmp.Or(name.text, `""`)
-		b.warn(name.pos, "environment", "the agent has no variable "+quote(name.text)+", so the job cannot start",
+		v.MissingSource = cmp.Or(name.Text, `""`)
+		b.warn(name.Pos, "environment", "the agent has no variable "+quote(name.Text)+", so the job cannot start",
 			"set it in the agent's environment, or give "+quote(v.Key)+" a default")
 	}
 }

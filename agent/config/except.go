@@ -26,7 +26,7 @@ type exceptions struct {
 	*collector
 	disk    *disk
 	year    int // the current one
-	byNode  map[*node]exceptValue
+	byNode  map[*Node]exceptValue
 	byText  map[string]exceptValue
 	files   map[string]exceptFile
 	entries int
@@ -56,7 +56,7 @@ type exceptFile struct {
 
 // except removes the job's excepted dates from its schedule.
 func (b *jobBuilder) except() {
-	n, s := b.all.get("except"), b.job.Schedule
+	n, s := b.all.Get("except"), b.job.Schedule
 	if n == nil {
 		return
 	}
@@ -68,21 +68,21 @@ func (b *jobBuilder) except() {
 	for _, problem := range value.problems {
 		b.unusableFile(problem, s != nil && s.Timed())
 	}
-	switch own := b.own.get("except") != nil; {
+	switch own := b.own.Get("except") != nil; {
 	case value.dates == nil:
 	case own && len(b.job.After) > 0:
-		b.warn(n.pos, "except", "except has no effect on a job with after, because that job has no schedule of its own", "set except for the first job of the chain")
+		b.warn(n.Pos, "except", "except has no effect on a job with after, because that job has no schedule of its own", "set except for the first job of the chain")
 	case s == nil:
 	case own && s.Reboot():
-		b.warn(n.pos, "except", "except has no effect on a job that runs @reboot", "remove it")
+		b.warn(n.Pos, "except", "except has no effect on a job that runs @reboot", "remove it")
 	case own && s.Manual():
-		b.warn(n.pos, "except", "except has no effect on a job that runs only on request", "remove it")
+		b.warn(n.Pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
 		b.job.Schedule = s.Except(value.dates)
 		b.useDateFiles(value.files)
 		b.noteDroppedMonth(n)
 		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
-			b.warn(n.pos, "except", "except excludes all future firings", "")
+			b.warn(n.Pos, "except", "except excludes all future firings", "")
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (b *jobBuilder) useDateFiles(files []DateFile) {
 		return
 	}
 	for _, f := range files {
-		f.Local = b.all.str("clusterPolicy") == jobspec.PolicyLocal
+		f.Local = b.all.Str("clusterPolicy") == jobspec.PolicyLocal
 		i := slices.IndexFunc(b.cfg.DateFiles, func(known DateFile) bool {
 			return known.Name == f.Name && known.Local == f.Local && known.Last.Equal(f.Last)
 		})
@@ -105,43 +105,43 @@ func (b *jobBuilder) useDateFiles(files []DateFile) {
 }
 
 // dates reads the dates and files of one value. An entry with a letter names a file.
-func (x *exceptions) dates(n *node) exceptValue {
-	dir := filepath.Dir(n.src.name)
-	key := strings.Join(append(texts(n.oneOrMany()), dir), "\x00")
+func (x *exceptions) dates(n *Node) exceptValue {
+	dir := filepath.Dir(n.Src.Name)
+	key := strings.Join(append(texts(n.OneOrMany()), dir), "\x00")
 	if value, known := x.byText[key]; known || x.entries > maxExceptEntries {
 		return value
 	}
-	if x.entries += len(n.oneOrMany()); x.entries > maxExceptEntries {
-		x.fail(n.pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
+	if x.entries += len(n.OneOrMany()); x.entries > maxExceptEntries {
+		x.fail(n.Pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
 		return exceptValue{}
 	}
 	var set schedule.DateSet
 	var problems []fileProblem
 	var files []DateFile
-	add := func(item *node, path string) {
+	add := func(item *Node, path string) {
 		f := x.file(item, path)
 		set.Merge(f.set)
 		if !f.last.IsZero() {
-			files = append(files, DateFile{Name: item.text, Last: f.last})
+			files = append(files, DateFile{Name: item.Text, Last: f.last})
 		}
 		if f.problem != nil {
 			problems = append(problems, *f.problem)
 		}
 	}
-	for _, item := range n.oneOrMany() {
+	for _, item := range n.OneOrMany() {
 		switch {
-		case item.bad || item.kind != scalar:
-		case bundleOf(n.src) != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
+		case item.Bad || item.Kind != Scalar:
+		case bundleOf(n.Src) != nil && (filepath.IsAbs(item.Text) || strings.ContainsFunc(item.Text, unicode.IsLetter)):
 			if name := within(x.collector, item, "except"); name != "" {
 				add(item, name)
 			}
-		case filepath.IsAbs(item.text):
-			add(item, filepath.Clean(item.text))
-		case strings.ContainsFunc(item.text, unicode.IsLetter):
-			add(item, filepath.Join(dir, item.text))
+		case filepath.IsAbs(item.Text):
+			add(item, filepath.Clean(item.Text))
+		case strings.ContainsFunc(item.Text, unicode.IsLetter):
+			add(item, filepath.Join(dir, item.Text))
 		default:
-			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.text)); ok {
-				x.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
+			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.Text)); ok {
+				x.fail(item.Pos, "except", "except: "+bad.Reason, bad.Hint)
 			}
 		}
 	}
@@ -150,13 +150,13 @@ func (x *exceptions) dates(n *node) exceptValue {
 }
 
 // file reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
-func (x *exceptions) file(n *node, path string) exceptFile {
+func (x *exceptions) file(n *Node, path string) exceptFile {
 	read := func() ([]byte, error) {
 		x.disk.watch(path)
 		x.disk.warnIfWritable(path)
 		return x.disk.content(path, readJobFile, schedule.MaxDateFile)
 	}
-	if b, name := bundleOf(n.src), path; b != nil {
+	if b, name := bundleOf(n.Src), path; b != nil {
 		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }
 	}
 	if f, known := x.files[path]; known {
@@ -164,7 +164,7 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 	}
 	set := &schedule.DateSet{}
 	if len(x.files) == maxExceptFiles {
-		x.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
+		x.fail(n.Pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
 		return exceptFile{set: set}
 	}
 	problem := x.addFile(set, n, path, read)
@@ -173,26 +173,26 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 }
 
 // addFile adds the dates of a file to a set. It returns nil if the file can be used.
-func (x *exceptions) addFile(set *schedule.DateSet, n *node, path string, read func() ([]byte, error)) *fileProblem {
+func (x *exceptions) addFile(set *schedule.DateSet, n *Node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
-		return &fileProblem{n.pos, "except", "cannot read the except file " + quote(sensitive.WithoutLogin(n.text)) + ": " + reason(err),
+		return &fileProblem{n.Pos, "except", "cannot read the except file " + quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
-	at := inFile(path) // without its text: the path may lead to a secret by mistake
-	warnings, err := set.AddFile(string(unixLines(readfile.UTF8(text))))
+	at := InFile(path) // without its text: the path may lead to a secret by mistake
+	warnings, err := set.AddFile(string(UnixLines(readfile.UTF8(text))))
 	for _, w := range warnings {
-		at.line = int32(w.Line)
+		at.Line = int32(w.Line)
 		x.warn(at, "except", "except: "+w.Reason, w.Hint)
 	}
 	if bad, ok := errors.AsType[*schedule.DateError](err); ok {
-		at.line = int32(bad.Line)
+		at.Line = int32(bad.Line)
 		return &fileProblem{at, "except", "except: " + bad.Reason, bad.Hint}
 	}
 	if last := set.Last(); last.IsZero() {
-		x.warn(n.pos, "except", "the except file "+quote(n.text)+" has no dates", "")
+		x.warn(n.Pos, "except", "the except file "+quote(n.Text)+" has no dates", "")
 	} else if last.Year() < x.year {
-		x.warn(n.pos, "except", "the last date in the except file "+quote(n.text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
+		x.warn(n.Pos, "except", "the last date in the except file "+quote(n.Text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
 	}
 	return nil
 }

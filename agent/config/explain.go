@@ -54,7 +54,7 @@ type explainer struct {
 
 // explain lists the values of a configuration: those of the jobs, whose raw forms are given,
 // and of the top-level keys.
-func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
+func explain(cfg *Config, jobs []rawJob, top *Node) *Explanation {
 	x := explainer{}
 	if cfg.Cluster != nil && cfg.Cluster.Gossip == nil {
 		x.skip = map[string]bool{"cluster.interval": true, "cluster.driftAfter": true, "cluster.verifyPeerNames": true, "cluster.electLeader": true}
@@ -67,8 +67,8 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	for i := range jobs {
 		x := explainer{derived: derivedDefaults(cfg.Jobs[i])}
 		n := jobs[i].settings(nil)
-		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
-			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
+		if deadline := top.Find("startingDeadline"); deadline != nil && n.Get("startingDeadline") == nil {
+			n = &Node{Kind: Mapping, Entries: append(slices.Clip(n.Entries), *deadline)}
 		}
 		walk("", keys, n, hiding(secretDefaults(cfg.Jobs[i]), x.value))
 		if shell := cfg.Jobs[i].ShellText(); shell != "" {
@@ -91,26 +91,26 @@ func derivedDefaults(j *jobspec.Job) map[string]string {
 	return derived
 }
 
-func (x *explainer) add(path string, n *node, text string, hidden bool) {
+func (x *explainer) add(path string, n *Node, text string, hidden bool) {
 	v := Value{Key: path, Text: sensitive.WithoutLogin(text), Hidden: hidden}
 	if hidden {
 		v.Text = Masked
 	}
-	if n != nil && n.src != nil {
-		v.Origin = Origin{n.src.name, int(n.line)}
+	if n != nil && n.Src != nil {
+		v.Origin = Origin{n.Src.Name, int(n.Line)}
 	}
 	x.values = append(x.values, v)
 }
 
 // value is the visitor of walk. It lists a scalar, or the default of an absent key.
-func (x *explainer) value(path string, f *field, n *node) (descend bool) {
+func (x *explainer) value(path string, f *field, n *Node) (descend bool) {
 	switch {
 	case x.skip[path]:
 	case n == nil && strings.HasPrefix(path, "crontabs.overrides["): // an override has no defaults
 	case n == nil && f.shownDefault() != nil:
 		x.add(path, nil, cmp.Or(x.derived[path], *f.fallback), false)
-	case n.is(scalar):
-		x.add(path, n, n.text, f.sensitive)
+	case n.Is(Scalar):
+		x.add(path, n, n.Text, f.sensitive)
 	default:
 		return n != nil || f.implied
 	}
@@ -122,11 +122,11 @@ func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 var secretFlag = boolean("secret")
 
 // visitor is the function that walk calls for each value.
-type visitor func(path string, f *field, n *node) (descend bool)
+type visitor func(path string, f *field, n *Node) (descend bool)
 
 // hiding returns a visitor that passes on the texts at some paths as secrets.
 func hiding(paths map[string]bool, visit visitor) visitor {
-	return func(path string, f *field, n *node) bool {
+	return func(path string, f *field, n *Node) bool {
 		if paths[path] {
 			f = text(f.name).hide()
 		}
@@ -136,33 +136,33 @@ func hiding(paths map[string]bool, visit visitor) visitor {
 
 // walk visits a value and, if visit returns true, the values below it. It visits the keys of the schema in their
 // order, with a nil node if they are absent. Variables have their name in the path.
-func walk(path string, f *field, n *node, visit visitor) {
+func walk(path string, f *field, n *Node, visit visitor) {
 	switch form := f.compound(); {
 	case !visit(path, f, n):
 	case f.pairs:
-		for _, item := range n.items {
-			name := path + "." + item.str("key")
-			visit(name, f.elem.key("value"), item.get("value"))
-			visit(name+".fromEnvVar", f.elem.key("fromEnvVar"), item.get("fromEnvVar"))
-			visit(name+".default", f.elem.key("default"), item.get("default"))
-			visit(name+".fromFile", f.elem.key("fromFile"), item.get("fromFile"))
-			visit(name+".secret", secretFlag, item.get("secret"))
+		for _, item := range n.Items {
+			name := path + "." + item.Str("key")
+			visit(name, f.elem.key("value"), item.Get("value"))
+			visit(name+".fromEnvVar", f.elem.key("fromEnvVar"), item.Get("fromEnvVar"))
+			visit(name+".default", f.elem.key("default"), item.Get("default"))
+			visit(name+".fromFile", f.elem.key("fromFile"), item.Get("fromFile"))
+			visit(name+".secret", secretFlag, item.Get("secret"))
 		}
-	case n.is(list):
-		for i, item := range n.items {
+	case n.Is(List):
+		for i, item := range n.Items {
 			walk(path+"["+strconv.Itoa(i)+"]", f.listElem(), item, visit)
 		}
 	case form.keys != nil:
 		for _, k := range form.keys {
-			walk(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name), visit)
+			walk(strings.TrimPrefix(path+"."+k.name, "."), k, n.Get(k.name), visit)
 		}
 	default:
-		for _, e := range n.entries {
-			isURL := strings.Contains(strings.ToLower(e.key), "url") // as for a receiver, its path may be a token
-			walk(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isURL || sensitive.Name(e.key)}, e.value, visit)
+		for _, e := range n.Entries {
+			isURL := strings.Contains(strings.ToLower(e.Key), "url") // as for a receiver, its path may be a token
+			walk(path+"."+e.Key, &field{kind: anyKind, sensitive: f.sensitive || isURL || sensitive.Name(e.Key)}, e.Value, visit)
 		}
 	}
 }
 
 // fileLine returns file:line.
-func fileLine(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
+func fileLine(at Pos) string { return Origin{at.Src.Name, int(at.Line)}.String() }

@@ -27,7 +27,7 @@ var tooManyJobs = "the configuration has more jobs than the limit of " + strconv
 type fileReader struct {
 	*collector
 	disk      *disk
-	crontab   func(*source) (*node, Diagnostics) // the parser of crontabs
+	crontab   func(*Source) (*Node, Diagnostics) // the parser of crontabs
 	files     map[string]*file                   // by absolute path; nil if it cannot be read
 	chain     []string                           // names of the files being read, outermost first
 	size      int64                              // of all files, in bytes
@@ -36,36 +36,36 @@ type fileReader struct {
 	expansion int                                // bytes that variables have added
 	listings  memo[*Bundle, listing]             // see listingOf
 	root      bool                               // the agent runs as root
-	project   *node                              // of the Bundle; nil: none
+	project   *Node                              // of the Bundle; nil: none
 	skipped   []skippedFile
 }
 
 // file is one file that was read, with what it includes.
 type file struct {
-	src      *source
+	src      *Source
 	isEmpty  bool // it contains nothing but comments
 	depth    int  // position in loader.chain, from 1; 0 after it was read
 	includes []*file
-	defaults *node // inherited and own ones; nil if there are none
+	defaults *Node // inherited and own ones; nil if there are none
 	jobs     []rawJob
-	sections []entry // top-level keys of the whole configuration
+	sections []Entry // top-level keys of the whole configuration
 
-	ownDefaults *entry // nil if the file sets none
+	ownDefaults *Entry // nil if the file sets none
 	listsJobs   bool   // it has the key jobs or dags, perhaps with an empty list
 }
 
 // rawJob is one job as written, with the defaults that apply to it.
 type rawJob struct {
-	own      *node
-	defaults *node
+	own      *Node
+	defaults *Node
 	dag      string           // name of the DAG of which it is a task
-	sources  map[string]*node // the key "from" of each parameter that has one
+	sources  map[string]*Node // the key "from" of each parameter that has one
 	sensor   bool             // the task has the type sensor
 	retain   int              // retainRuns of that DAG
 	family   *family          // the definition with forEach that the job comes from, or nil
 	job      *jobspec.Job     // set by build
 
-	writtenCommand  *node // the list in command before the variable of the family was substituted, or nil
+	writtenCommand  *Node // the list in command before the variable of the family was substituted, or nil
 	lacksFile       bool  // the job is disabled because it cannot use a file
 	inheritsNothing bool  // an entry of the machine's crontabs does not get the agent's environment
 }
@@ -84,7 +84,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 	r.disk.checkWriters(absolute(dir), true)
 	names, err := r.disk.names(dir)
 	if err != nil {
-		r.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+		r.fail(InFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
 	for _, name := range names {
@@ -93,7 +93,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 		case isIncludeOnly(name):
 		case isConfigName(name):
 			if info, err := r.disk.stat(absolute(path)); err == nil && info.IsDir() {
-				r.fail(inFile(path), "", "this is a directory with the name of a configuration file",
+				r.fail(InFile(path), "", "this is a directory with the name of a configuration file",
 					"directories are not read recursively: rename this directory, or pass it on the command line")
 				continue
 			}
@@ -117,7 +117,7 @@ type skippedFile struct{ path, message, hint string }
 func (r *fileReader) warnOfSkippedFiles() {
 	for _, f := range r.skipped {
 		if !r.disk.watched[absolute(f.path)] {
-			r.add(inFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
+			r.add(InFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
 		}
 	}
 	r.skipped = nil
@@ -160,14 +160,14 @@ func isConfigName(name string) bool {
 // named reads a file given on the command line, which may be a pipe from another program.
 func (r *fileReader) named(name string) *file {
 	if info, err := readfile.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		r.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
+		r.warn(InFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
 	return r.open(name, readfile.Any, nil)
 }
 
 // open reads one file and everything it includes. It returns nil if the file cannot be read.
 // include is the value that names the file, if any.
-func (r *fileReader) open(name string, read func(path string, limit int64) ([]byte, error), include *node) *file {
+func (r *fileReader) open(name string, read func(path string, limit int64) ([]byte, error), include *Node) *file {
 	path := absolute(name)
 	if f, ok := r.files[path]; ok {
 		return f
@@ -175,34 +175,34 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 	r.disk.watch(path)
 	text, err := r.disk.content(path, read, MaxFileSize)
 	if err != nil {
-		r.unreadable(&source{name: name, path: path}, include, err)
+		r.unreadable(&Source{Name: name, Path: path}, include, err)
 		return nil
 	}
 	info, err := r.disk.stat(path)
 	public := err == nil && readableByAll(info) && !r.disk.portable
-	src := &source{name: name, path: path, text: text, info: &sourceInfo{root: rootOf(path, include), public: public}}
+	src := &Source{Name: name, Path: path, Text: text, Info: &sourceInfo{root: rootOf(path, include), public: public}}
 	if r.refusesWritable(src) {
 		r.files[path] = nil
 		return nil
 	}
 	r.disk.warnIfWritable(path)
 	f := r.read(src)
-	if infoOf(src).secretAt.line > 0 {
+	if infoOf(src).secretAt.Line > 0 {
 		r.warn(infoOf(src).secretAt, "", "all users on this machine can read this file, and it contains a secret",
-			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.spell("fromFile"))
+			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.Spell("fromFile"))
 	}
 	return f
 }
 
 // unreadable reports that a file cannot be read. include is the value that names it, if any.
-func (r *fileReader) unreadable(src *source, include *node, err error) {
-	switch r.files[src.path] = nil; {
+func (r *fileReader) unreadable(src *Source, include *Node, err error) {
+	switch r.files[src.Path] = nil; {
 	case errors.Is(err, ErrBundleSize):
 		r.exceeded(src, err.Error())
 	case include != nil && !errors.As(err, new(duplicateError)):
-		r.fail(include.pos, "include", "cannot read "+src.name+": "+reason(err), "the path is relative to this file's directory")
+		r.fail(include.Pos, "include", "cannot read "+src.Name+": "+reason(err), "the path is relative to this file's directory")
 	default:
-		r.fail(inFile(src.name), "", "cannot read this file: "+reason(err), "")
+		r.fail(InFile(src.Name), "", "cannot read this file: "+reason(err), "")
 	}
 }
 
@@ -218,10 +218,10 @@ func reason(err error) string {
 }
 
 // read parses and checks one source and follows its includes.
-func (r *fileReader) read(src *source) *file {
-	src.text = readfile.UTF8(src.text)
-	src.dialect = languageOf(filepath.Base(src.name), src.text)
-	r.size += int64(len(src.text))
+func (r *fileReader) read(src *Source) *file {
+	src.Text = readfile.UTF8(src.Text)
+	src.Dialect = languageOf(filepath.Base(src.Name), src.Text)
+	r.size += int64(len(src.Text))
 	if r.size > maxConfigSize {
 		r.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
 	}
@@ -229,105 +229,105 @@ func (r *fileReader) read(src *source) *file {
 	if r.full {
 		return &file{src: src}
 	}
-	r.chain = append(r.chain, src.name)
+	r.chain = append(r.chain, src.Name)
 	f := &file{src: src, depth: len(r.chain)}
-	r.files[src.path] = f
+	r.files[src.Path] = f
 	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: readHCL, crontabDialect: r.crontab}
-	root, problems := parsers[src.dialect](src)
-	unknown := func(e entry) bool { return fileKeys.writtenKey(e.key) == nil }
-	if len(problems) > 0 || root != nil && (root.kind != mapping || slices.ContainsFunc(root.entries, unknown)) {
+	parsers := [...]func(*Source) (*Node, Diagnostics){YAML: parseYAML, HCL: readHCL, Crontab: r.crontab}
+	root, problems := parsers[src.Dialect](src)
+	unknown := func(e Entry) bool { return fileKeys.writtenKey(e.Key) == nil }
+	if len(problems) > 0 || root != nil && (root.Kind != Mapping || slices.ContainsFunc(root.Entries, unknown)) {
 		if foreign := foreignFormat(src); foreign != nil {
 			root, problems = nil, foreign
 		}
 	}
 	r.addAll(problems)
-	f.isEmpty = len(root.members()) == 0 || src.dialect == crontabDialect && len(root.get("jobs").elements()) == 0
-	if root.is(mapping) {
+	f.isEmpty = len(root.Members()) == 0 || src.Dialect == Crontab && len(root.Get("jobs").Elements()) == 0
+	if root.Is(Mapping) {
 		r.fill(f, root)
 	} else if root != nil && len(problems) == 0 {
 		hint := ""
-		if len(strings.Fields(root.text)) >= 6 {
+		if len(strings.Fields(root.Text)) >= 6 {
 			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		r.fail(root.pos, "", "the file must be a mapping with keys like jobs, not "+describe(root), hint)
+		r.fail(root.Pos, "", "the file must be a mapping with keys like jobs, not "+describe(root), hint)
 	}
 	return f
 }
 
-func describe(n *node) string {
-	switch n.kind {
-	case list:
+func describe(n *Node) string {
+	switch n.Kind {
+	case List:
 		return "a list"
-	case mapping:
+	case Mapping:
 		return "a mapping"
 	}
 	return "a string" // which may be a secret
 }
 
 // fill checks the keys of a file, follows its includes and gathers what it defines.
-func (r *fileReader) fill(f *file, root *node) {
+func (r *fileReader) fill(f *file, root *Node) {
 	top := checker{out: r.collector, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
-	var own *node
-	for _, e := range root.entries {
-		k, c := fileKeys.writtenKey(e.key), top.at(step{key: e.key})
-		if e.key == "jobs" && e.value.kind == mapping {
-			e.value = c.jobList(e.value)
+	var own *Node
+	for _, e := range root.Entries {
+		k, c := fileKeys.writtenKey(e.Key), top.at(step{key: e.Key})
+		if e.Key == "jobs" && e.Value.Kind == Mapping {
+			e.Value = c.jobList(e.Value)
 		}
-		e.value = listed(e.value, k)
+		e.Value = listed(e.Value, k)
 		switch {
-		case strings.HasPrefix(e.key, "x-"):
+		case strings.HasPrefix(e.Key, "x-"):
 			// An extension: a place for anchors.
-		case r.belongsToHost(f, e), r.disk.portable && k != nil && !slices.Contains(bundleKeys, e.key):
-		case e.key == "state":
-			if c.check(e.value, stateKeys) {
-				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
+		case r.belongsToHost(f, e), r.disk.portable && k != nil && !slices.Contains(bundleKeys, e.Key):
+		case e.Key == "state":
+			if c.check(e.Value, stateKeys) {
+				f.sections = append(f.sections, Entry{"dataDir", e.Pos, e.Value.Get("path")})
 			}
-		case e.key == "dags":
+		case e.Key == "dags":
 			f.listsJobs = true
-			r.addDAGs(f, c, e.value)
+			r.addDAGs(f, c, e.Value)
 		case k == nil:
 			top.unknown(e, fileKeys)
-		case e.key == "jobs" && e.value.kind != list:
-			c.mismatch(e.value, k)
-		case e.key == "jobs":
+		case e.Key == "jobs" && e.Value.Kind != List:
+			c.mismatch(e.Value, k)
+		case e.Key == "jobs":
 			f.listsJobs = true
-			r.listsJobs = r.listsJobs || f.src.dialect != crontabDialect
-			for i, item := range r.counted(f, e.value.items) {
+			r.listsJobs = r.listsJobs || f.src.Dialect != Crontab
+			for i, item := range r.counted(f, e.Value.Items) {
 				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
 			}
-		case e.key == "include":
-			if c.check(e.value, k) {
-				r.include(f, e.value)
+		case e.Key == "include":
+			if c.check(e.Value, k) {
+				r.include(f, e.Value)
 			}
-		case e.key == "project":
-			if c.check(e.value, k) {
-				r.setProject(e.value)
+		case e.Key == "project":
+			if c.check(e.Value, k) {
+				r.setProject(e.Value)
 			}
-		case e.key == "defaults":
-			own = convertPriority(e.value)
+		case e.Key == "defaults":
+			own = convertPriority(e.Value)
 			c.check(own, k)
 			own, _ = splitKeys(c.withLongKeys(own, k), k) // jobs must not inherit rejected keys, such as after
-			if len(own.entries) > 0 {
-				f.ownDefaults = &entry{e.key, e.pos, own}
+			if len(own.Entries) > 0 {
+				f.ownDefaults = &Entry{e.Key, e.Pos, own}
 			}
-		case e.key == "notify", slices.Contains(alertKeys, e.key):
+		case e.Key == "notify", slices.Contains(alertKeys, e.Key):
 			r.addAlertSection(f, c, e, k)
 		default:
 			if k == webKeys {
-				e.value = convertTokens(e.value)
+				e.Value = convertTokens(e.Value)
 			}
 			if k == webKeys || k == clusterKeys {
-				e.value = r.expanded(e.value, k)
+				e.Value = r.expanded(e.Value, k)
 			}
 			// The section readers skip malformed values, so the rest of the section is still validated.
-			c.check(e.value, k)
-			e.value = c.withLongKeys(e.value, k)
+			c.check(e.Value, k)
+			e.Value = c.withLongKeys(e.Value, k)
 			f.sections = append(f.sections, e)
 		}
 	}
-	var layers []*node
+	var layers []*Node
 	for _, inc := range f.includes {
 		layers = append(layers, inc.defaults)
 	}
@@ -337,12 +337,12 @@ func (r *fileReader) fill(f *file, root *node) {
 		f.jobs[i].defaults = f.defaults
 	}
 	if len(f.jobs) > 0 {
-		noteKeptDefaults(r.collector, root.get("include").elements(), layers)
+		noteKeptDefaults(r.collector, root.Get("include").Elements(), layers)
 	}
 }
 
 // counted counts jobs towards MaxJobs. It returns them, or none if they exceed the limit.
-func (r *fileReader) counted(f *file, jobs []*node) []*node {
+func (r *fileReader) counted(f *file, jobs []*Node) []*Node {
 	if r.count += len(jobs); r.count > MaxJobs {
 		r.exceeded(f.src, tooManyJobs)
 		return nil
@@ -354,25 +354,25 @@ func (r *fileReader) counted(f *file, jobs []*node) []*node {
 // addJob checks a job against the schema and adds it to the file.
 func (f *file) addJob(c checker, r rawJob) {
 	r.own = convertPriority(r.own)
-	c.out.inJob = r.own.str("name")
+	c.out.inJob = r.own.Str("name")
 	c.check(r.own, jobKeys)
 	r.own = c.withLongKeys(r.own, jobKeys)
 	c.out.inJob = ""
-	if r.own.kind == mapping {
+	if r.own.Kind == Mapping {
 		f.jobs = append(f.jobs, r)
 	}
 }
 
 // splitKeys returns a copy of n with only the keys that f describes, and the other entries.
-func splitKeys(n *node, f *field) (known *node, rest []entry) {
-	known = n.clone()
-	known.entries = slices.DeleteFunc(known.entries, func(e entry) bool { return f.key(e.key) == nil })
-	return known, slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return f.key(e.key) != nil })
+func splitKeys(n *Node, f *field) (known *Node, rest []Entry) {
+	known = n.Clone()
+	known.Entries = slices.DeleteFunc(known.Entries, func(e Entry) bool { return f.key(e.Key) == nil })
+	return known, slices.DeleteFunc(slices.Clone(n.Entries), func(e Entry) bool { return f.key(e.Key) != nil })
 }
 
 // noteKeptDefaults adds a note about defaults that stay in effect after a later include, because yacron2 1.2
 // reset them. layers are the defaults of each included path, then the file's own.
-func noteKeptDefaults(out *collector, paths, layers []*node) {
+func noteKeptDefaults(out *collector, paths, layers []*Node) {
 	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}
@@ -388,23 +388,23 @@ func noteKeptDefaults(out *collector, paths, layers []*node) {
 			}
 		})
 		if len(kept) > 0 {
-			out.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
+			out.note(paths[i].Pos, "include", "jobs in this file inherit "+andList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
 		}
 	}
 }
 
 // visitScalars calls visit with the path of each single value, as the schema and as its file spell it.
 // Lists and mappings of free keys are left out: they were merged in 1.2, too.
-func visitScalars(n *node, f *field, path, spelled string, visit func(path, spelled string)) {
-	for _, e := range n.members() {
-		path, spelled := path+e.key, spelled+spell(e.value, e.key)
-		if e.value.isShort() && e.value.kind == scalar {
-			spelled = spell(e.value, e.key)
+func visitScalars(n *Node, f *field, path, spelled string, visit func(path, spelled string)) {
+	for _, e := range n.Members() {
+		path, spelled := path+e.Key, spelled+Spell(e.Value, e.Key)
+		if e.Value.IsShort() && e.Value.Kind == Scalar {
+			spelled = Spell(e.Value, e.Key)
 		}
-		if k := f.key(e.key); k != nil && e.value.kind == scalar {
+		if k := f.key(e.Key); k != nil && e.Value.Kind == Scalar {
 			visit(path, spelled)
 		} else if k != nil {
-			visitScalars(e.value, k, path+".", spelled+".", visit)
+			visitScalars(e.Value, k, path+".", spelled+".", visit)
 		}
 	}
 }

@@ -93,11 +93,11 @@ func foreignValueHint(f *field, value string) string {
 var camelCase = lazyregexp.New(`\b[a-z]+(?:[A-Z][a-z]+)+\b`)
 
 // foreignKeyHint returns the hint for a key in a job or in defaults, or "".
-func foreignKeyHint(key string, src *source) string {
+func foreignKeyHint(key string, src *Source) string {
 	plain := plainWord(key)
 	for _, row := range foreignKeys {
 		if slices.ContainsFunc(strings.Fields(row.keys), func(k string) bool { return strings.EqualFold(k, plain) }) {
-			return camelCase().ReplaceAllStringFunc(row.hint, src.spell)
+			return camelCase().ReplaceAllStringFunc(row.hint, src.Spell)
 		}
 	}
 	return ""

@@ -50,7 +50,7 @@ func TestHintsKeepTheMeaning(t *testing.T) {
 func TestForeignKeysMatchTheSchema(t *testing.T) {
 	for _, row := range foreignKeys {
 		for _, key := range camelCase().FindAllString(row.hint, -1) {
-			assert.NotEmpty(t, keyPaths(key, yamlDialect), "places of %s", key)
+			assert.NotEmpty(t, keyPaths(key, YAML), "places of %s", key)
 		}
 		for key := range strings.FieldsSeq(row.keys) {
 			assert.Nil(t, jobKeys.writtenKey(key), "%s should not be a key of a job", key)

@@ -11,7 +11,7 @@ import (
 // only if there are no errors.
 func fuzzLoad(t *testing.T, name, text string) {
 	l := newLoader(Sources{Host: testHost{}})
-	src := &source{name: name, path: "/fuzz/" + name, text: []byte(text), dialect: languageOf(name, []byte(text))}
+	src := &Source{Name: name, Path: "/fuzz/" + name, Text: []byte(text), Dialect: languageOf(name, []byte(text))}
 	cfg := l.assemble([]*file{l.files.read(src)})
 	ds := l.result(l.clusterAt)
 	if (cfg == nil) != ds.HasErrors() {

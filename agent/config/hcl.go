@@ -24,14 +24,14 @@ const maxHCLSize = 8 << 20
 // messages must not quote.
 //
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
-func parseHCL(src *source, schema *HCLKey, hides func(from, to int) bool) (*node, Diagnostics) {
+func parseHCL(src *Source, schema *HCLKey, hides func(from, to int) bool) (*Node, Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
-	src.text = bytes.ReplaceAll(unixLines(src.text), []byte("\r\n"), []byte("\n"))
-	if len(src.text) > maxHCLSize {
-		return nil, syntaxDiagnostics(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
+	src.Text = bytes.ReplaceAll(UnixLines(src.Text), []byte("\r\n"), []byte("\n"))
+	if len(src.Text) > maxHCLSize {
+		return nil, syntaxDiagnostics(Pos{Src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
-	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
-		return nil, syntaxDiagnostics(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
+	if i := looksLikeYAML().FindSubmatchIndex(src.Text); i != nil {
+		return nil, syntaxDiagnostics(src.Position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
 	ends, ps := splitHCL(src, schema, hclPartSize)
 	if ps == nil {
@@ -41,7 +41,7 @@ func parseHCL(src *source, schema *HCLKey, hides func(from, to int) bool) (*node
 		return nil, ps
 	}
 	c := hclConverter{src: src, index: map[mappingKey]int{}, hides: hides}
-	root, start := mappingOf(pos{src, 1, 1}), 0
+	root, start := MappingOf(Pos{src, 1, 1}), 0
 	for _, end := range ends {
 		converted := c.problems // these do not stop the parser
 		c.problems = nil
@@ -57,12 +57,12 @@ func parseHCL(src *source, schema *HCLKey, hides func(from, to int) bool) (*node
 
 // parse returns the syntax tree of a part of the file, or nil after reporting its errors.
 func (c *hclConverter) parse(start, end int) *hclsyntax.Body {
-	text, from := c.src.text[start:end], hcl.Pos{Line: int(c.src.position(start).line), Column: 1, Byte: start}
-	tokens, _ := hclsyntax.LexConfig(text, c.src.name, from)
+	text, from := c.src.Text[start:end], hcl.Pos{Line: int(c.src.Position(start).Line), Column: 1, Byte: start}
+	tokens, _ := hclsyntax.LexConfig(text, c.src.Name, from)
 	if c.tokens(tokens); len(c.problems) > 0 {
 		return nil
 	}
-	file, ds := hclsyntax.ParseConfig(text, c.src.name, from)
+	file, ds := hclsyntax.ParseConfig(text, c.src.Name, from)
 	for _, d := range ds {
 		if d.Severity == hcl.DiagError {
 			c.diagnostic(d)
@@ -81,13 +81,13 @@ type hclConverter struct {
 	hides func(from, to int) bool
 }
 
-func (c *hclConverter) pos(r hcl.Range) pos {
-	return c.src.position(min(r.Start.Byte, len(c.src.text)))
+func (c *hclConverter) pos(r hcl.Range) Pos {
+	return c.src.Position(min(r.Start.Byte, len(c.src.Text)))
 }
 
 // textOf returns the source text of a range.
 func (c *hclConverter) textOf(r hcl.Range) string {
-	return string(c.src.text[min(r.Start.Byte, len(c.src.text)):min(r.End.Byte, len(c.src.text))])
+	return string(c.src.Text[min(r.Start.Byte, len(c.src.Text)):min(r.End.Byte, len(c.src.Text))])
 }
 
 // spacedHeredoc matches the beginning of a heredoc that HCL does not recognise, because a space follows.
@@ -110,7 +110,7 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 			if t.Type == hclsyntax.TokenMinus && i+1 < len(tokens) && tokens[i+1].Type == hclsyntax.TokenNumberLit {
 				continue // a negative number
 			}
-			if t.Type == hclsyntax.TokenLessThan && spacedHeredoc().MatchString(c.pos(t.Range).rest()) {
+			if t.Type == hclsyntax.TokenLessThan && spacedHeredoc().MatchString(c.pos(t.Range).Rest()) {
 				c.fail(c.pos(t.Range), "the marker of this heredoc is followed by a space", "end the line right after the marker")
 				return // the lines of the heredoc would be further errors
 			}
@@ -161,7 +161,7 @@ var firstSetAt = lazyregexp.New(`:(\d+),\d+`)
 
 // diagnostic converts and records a parser error.
 func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
-	at := pos{src: c.src}
+	at := Pos{Src: c.src}
 	if d.Subject != nil {
 		at = c.pos(*d.Subject)
 	}
@@ -189,14 +189,14 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 }
 
 // body converts the body of a block to a mapping.
-func (c *hclConverter) body(body *hclsyntax.Body, f *HCLKey, at pos) *node {
-	out := mappingOf(at)
+func (c *hclConverter) body(body *hclsyntax.Body, f *HCLKey, at Pos) *Node {
+	out := MappingOf(at)
 	c.fill(out, body, f)
 	return out
 }
 
 // fill adds the attributes and blocks of a body to a mapping.
-func (c *hclConverter) fill(out *node, body *hclsyntax.Body, f *HCLKey) {
+func (c *hclConverter) fill(out *Node, body *hclsyntax.Body, f *HCLKey) {
 	parts := make([]hclsyntax.Node, 0, len(body.Attributes)+len(body.Blocks))
 	for _, a := range body.Attributes {
 		parts = append(parts, a)
@@ -214,28 +214,28 @@ func (c *hclConverter) fill(out *node, body *hclsyntax.Body, f *HCLKey) {
 			c.block(out, p, f)
 		}
 	}
-	if len(out.entries) > 0 {
-		out.pos = out.entries[0].pos
+	if len(out.Entries) > 0 {
+		out.Pos = out.Entries[0].Pos
 	}
 }
 
 // add appends a key, or reports it as a duplicate.
-func (c *hclConverter) add(out *node, key string, at pos, value *node) {
+func (c *hclConverter) add(out *Node, key string, at Pos, value *Node) {
 	if first := c.find(out, key); first != nil {
-		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
+		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
 		return
 	}
-	c.append(out, entry{key, at, value})
+	c.append(out, Entry{key, at, value})
 }
 
 // attribute converts one name with its value. A secret's value may be a call of env or
 // file, which is what the keys fromEnvVar and fromFile are in YAML.
-func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression, f *HCLKey) (string, *node) {
+func (c *hclConverter) attribute(name string, at Pos, expr hclsyntax.Expression, f *HCLKey) (string, *Node) {
 	if f.Keyed { // The name is the label of an element.
 		return name, c.value(expr, f.Elem)
 	}
-	k := f.spelledKey(name, hclDialect)
-	if camel := f.spelledKey(name, yamlDialect); k == nil && camel != nil {
+	k := f.spelledKey(name, HCL)
+	if camel := f.spelledKey(name, YAML); k == nil && camel != nil {
 		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.HCLName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
@@ -245,8 +245,8 @@ func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression,
 	case f.Pairs:
 		return name, c.value(expr, f.Elem)
 	case isCall && k != nil && k.Name == "value" && f.HasSources:
-		source := c.source(call, at).entries[0]
-		return source.key, source.value
+		source := c.source(call, at).Entries[0]
+		return source.Key, source.Value
 	case f.Form == FreeMapForm && f.Elem != nil:
 		return name, c.value(expr, f.Elem)
 	case k == nil: // free keys, or unknown ones
@@ -256,7 +256,7 @@ func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression,
 }
 
 // block converts a block: an element of a list, or a mapping.
-func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *HCLKey) {
+func (c *hclConverter) block(out *Node, b *hclsyntax.Block, f *HCLKey) {
 	at := c.pos(b.TypeRange)
 	labelAt := at // of the last label
 	for _, r := range b.LabelRanges {
@@ -268,7 +268,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *HCLKey) {
 	case f.Form == AnyForm || f.Pairs: // free keys
 		inner := c.body(b.Body, f.listElem(), at)
 		for i, label := range slices.Backward(b.Labels) {
-			inner = mappingOf(at, entry{label, c.pos(b.LabelRanges[i]), inner})
+			inner = MappingOf(at, Entry{label, c.pos(b.LabelRanges[i]), inner})
 		}
 		c.add(out, b.Type, at, inner)
 		return
@@ -285,7 +285,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *HCLKey) {
 		c.fail(labelAt, "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
 		return
 	case k.Label != "" && len(b.Labels) != 1:
-		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+snakeCase(k.Label), "write "+b.Type+" \"...\" { ... }")
+		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+SnakeCase(k.Label), "write "+b.Type+" \"...\" { ... }")
 		return
 	case k.Form == ListForm && !k.Pairs:
 		form = k.Elem
@@ -293,28 +293,28 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *HCLKey) {
 	value := c.body(b.Body, form, at)
 	switch {
 	case k.Pairs:
-		value = pairsOf(value)
+		value = PairsOf(value)
 	case k.Form == ListForm:
-		item := mappingOf(at)
+		item := MappingOf(at)
 		if k.Label != "" {
-			item.set(textEntry(k.Label, labelAt, b.Labels[0]))
+			item.Set(TextEntry(k.Label, labelAt, b.Labels[0]))
 		}
-		for _, e := range value.entries {
-			c.add(item, e.key, e.pos, e.value)
+		for _, e := range value.Entries {
+			c.add(item, e.Key, e.Pos, e.Value)
 		}
-		if e := c.find(out, k.Name); e != nil && e.value.kind == list {
-			e.value.items = append(e.value.items, item)
+		if e := c.find(out, k.Name); e != nil && e.Value.Kind == List {
+			e.Value.Items = append(e.Value.Items, item)
 			return
 		}
-		value = &node{kind: list, pos: at, items: []*node{item}}
+		value = &Node{Kind: List, Pos: at, Items: []*Node{item}}
 	}
 	c.add(out, k.Name, at, value)
 }
 
 // unknownBlock reports a block that the schema does not have.
-func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt pos) {
+func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt Pos) {
 	name := b.Type
-	if known := f.spelledKey(name, hclDialect); known != nil {
+	if known := f.spelledKey(name, HCL); known != nil {
 		hint := "write " + known.HCLName + " = ..."
 		if known.Block != "" {
 			hint = "write one block for each: " + known.Block + " \"...\" { ... }"
@@ -338,7 +338,7 @@ func (c *hclConverter) shown(r hcl.Range) string {
 }
 
 // value converts an expression to a node for a key.
-func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *node {
+func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *Node {
 	at := c.pos(expr.Range())
 	text, ok := stringOf(expr)
 	switch e := expr.(type) {
@@ -367,27 +367,27 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *node {
 	case !ok:
 		return c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
 	case k.Form == SecretForm:
-		return mappingOf(at, textEntry("value", at, text))
+		return MappingOf(at, TextEntry("value", at, text))
 	}
-	return &node{pos: at, text: text}
+	return &Node{Pos: at, Text: text}
 }
 
-func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *HCLKey, at pos) *node {
-	out := &node{kind: list, pos: at, items: make([]*node, 0, len(e.Exprs))}
+func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *HCLKey, at Pos) *Node {
+	out := &Node{Kind: List, Pos: at, Items: make([]*Node, 0, len(e.Exprs))}
 	elem := k.listElem()
 	for _, item := range e.Exprs {
 		v := c.value(item, elem)
-		if v.kind == scalar && k.LabelOnly {
+		if v.Kind == Scalar && k.LabelOnly {
 			// A block that has only a label can be written as a plain string.
-			v = mappingOf(v.pos, entry{k.Label, v.pos, v})
+			v = MappingOf(v.Pos, Entry{k.Label, v.Pos, v})
 		}
-		out.items = append(out.items, v)
+		out.Items = append(out.Items, v)
 	}
 	return out
 }
 
-func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at pos) *node {
-	out := mappingOf(at)
+func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at Pos) *Node {
+	out := MappingOf(at)
 	for _, item := range e.Items {
 		keyAt := c.pos(item.KeyExpr.Range())
 		name, ok := objectKey(item.KeyExpr)
@@ -399,7 +399,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at pos) *n
 		c.add(out, key, keyAt, value)
 	}
 	if k.Pairs {
-		return pairsOf(out)
+		return PairsOf(out)
 	}
 	return out
 }
@@ -426,10 +426,10 @@ func stringOf(expr hclsyntax.Expression) (string, bool) {
 }
 
 // source converts env("NAME") and file("path") to a mapping with the key of that source.
-func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
+func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at Pos) *Node {
 	name := c.pos(e.NameRange)
 	key := map[string]string{"env": "fromEnvVar", "file": "fromFile"}[e.Name]
-	var value *node
+	var value *Node
 	switch {
 	case key == "":
 		key, value = "value", c.fail(name, "unknown function "+quote(e.Name), "the functions are env and file")
@@ -438,5 +438,5 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
 	default:
 		value = c.value(e.Args[0], anyValue)
 	}
-	return mappingOf(at, entry{key, at, value})
+	return MappingOf(at, Entry{key, at, value})
 }

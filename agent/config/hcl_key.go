@@ -46,9 +46,9 @@ func (k *HCLKey) listElem() *HCLKey { return cmp.Or(k.Item, anyValue) }
 func (k *HCLKey) compound() *HCLKey { return cmp.Or(k.Compound, k) }
 
 // spelledKey returns the key of a mapping that a file of the given language spells name, or nil.
-func (k *HCLKey) spelledKey(name string, d dialect) *HCLKey {
+func (k *HCLKey) spelledKey(name string, d Dialect) *HCLKey {
 	for _, key := range k.Keys {
-		if d == hclDialect && key.HCLName == name || d == yamlDialect && key.Name == name {
+		if d == HCL && key.HCLName == name || d == YAML && key.Name == name {
 			return key
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // readHCL parses an HCL file of the configuration.
-func readHCL(src *source) (*node, Diagnostics) {
+func readHCL(src *Source) (*Node, Diagnostics) {
 	return parseHCL(src, hclSchema(), func(from, to int) bool { return hides(src, from, to) })
 }
 

@@ -22,7 +22,7 @@ const hclPartSize = 64 << 10
 // hclSplitter divides an HCL file into parts that can be parsed separately, and checks the limits
 // before the library sees the text. It only has to be exact for valid files.
 type hclSplitter struct {
-	src     *source
+	src     *Source
 	schema  *HCLKey
 	at      int // offset of the next byte
 	depth   int
@@ -34,24 +34,24 @@ type hclSplitter struct {
 
 // splitHCL returns the offsets at which the parts end, or the first limit that the file exceeds. A
 // part ends with the first statement that brings it to partSize bytes.
-func splitHCL(src *source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
+func splitHCL(src *Source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
 	s := hclSplitter{src: src, schema: schema}
-	for start := 0; s.at < len(src.text) && s.stop == 0 && s.problem == nil; {
-		if s.token(); s.depth == 0 && src.text[s.at-1] == '\n' && s.stop == 0 {
-			if s.tokens = 0; s.at-start >= partSize && s.at < len(src.text) {
+	for start := 0; s.at < len(src.Text) && s.stop == 0 && s.problem == nil; {
+		if s.token(); s.depth == 0 && src.Text[s.at-1] == '\n' && s.stop == 0 {
+			if s.tokens = 0; s.at-start >= partSize && s.at < len(src.Text) {
 				ends, start = append(ends, s.at), s.at
 			}
 		}
 	}
 	if s.stop == 0 {
-		s.stop = len(src.text)
+		s.stop = len(src.Text)
 	}
-	return append(ends, min(s.stop, len(src.text))), s.problem
+	return append(ends, min(s.stop, len(src.Text))), s.problem
 }
 
 func (s *hclSplitter) exceeded(at int, hint, format string, limit int) {
 	if s.problem == nil {
-		s.problem = syntaxDiagnostics(s.src.position(at), fmt.Sprintf(format, limit), hint)
+		s.problem = syntaxDiagnostics(s.src.Position(at), fmt.Sprintf(format, limit), hint)
 	}
 }
 
@@ -59,7 +59,7 @@ var heredocStart = lazyregexp.New(`^<<-?((?:[\w-]|[^\x00-\x7f])+)\r?\n`)
 
 // token advances over one token.
 func (s *hclSplitter) token() {
-	start, rest := s.at, s.src.text[s.at:]
+	start, rest := s.at, s.src.Text[s.at:]
 	s.at++
 	switch c := rest[0]; {
 	case c == ' ', c == '\t':
@@ -82,10 +82,10 @@ func (s *hclSplitter) token() {
 		}
 	case c == '[', c == '{', c == '(':
 		if s.depth++; s.depth > maxDepth {
-			s.problem = syntaxDiagnostics(s.src.position(start), tooDeep, "")
+			s.problem = syntaxDiagnostics(s.src.Position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
-		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inLong && s.src.text[start-1] != '{' {
+		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inLong && s.src.Text[start-1] != '{' {
 			s.tokens = 1
 		}
 	case isWordByte(c):
@@ -102,13 +102,13 @@ func isWordByte(c byte) bool {
 
 // word advances over an identifier or a number.
 func (s *hclSplitter) word(start int) {
-	text := s.src.text
+	text := s.src.Text
 	number := text[start] <= '9'
 	for s.at < len(text) && (isWordByte(text[s.at]) || number && text[s.at] == '.') {
 		s.at++
 	}
 	if s.tokens == 0 {
-		key := s.schema.spelledKey(string(text[start:s.at]), hclDialect)
+		key := s.schema.spelledKey(string(text[start:s.at]), HCL)
 		s.inLong = key != nil && key.Long
 	}
 	if number && s.at-start > maxHCLNumber {
@@ -119,7 +119,7 @@ func (s *hclSplitter) word(start int) {
 // text advances to the end of a quoted string, or of a heredoc that ends with the marker.
 func (s *hclSplitter) text(start int, marker []byte) {
 	const hint = "check that the string is closed, or move the text to a file"
-	text, lineStart := s.src.text, true
+	text, lineStart := s.src.Text, true
 	for parts := 0; s.at < len(text) && s.problem == nil; {
 		rest := text[s.at:]
 		if marker != nil && lineStart {

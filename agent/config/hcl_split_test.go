@@ -12,7 +12,7 @@ var withLongList = &HCLKey{Keys: []*HCLKey{{Name: "jobs", HCLName: "jobs", Form:
 
 func TestHCLTokenLimitAppliesPerElement(t *testing.T) {
 	text := "\ufeffjobs = [" + strings.Repeat(`{name = "a", command = "b"},`, maxHCLTokens/5) + "]"
-	if _, ds := splitHCL(&source{text: readfile.UTF8([]byte(text))}, withLongList, hclPartSize); ds != nil {
+	if _, ds := splitHCL(&Source{Text: readfile.UTF8([]byte(text))}, withLongList, hclPartSize); ds != nil {
 		t.Error(ds)
 	}
 }
@@ -27,7 +27,7 @@ func FuzzSplitHCL(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		src := &source{text: unixLines(readfile.UTF8([]byte(text))), dialect: hclDialect}
+		src := &Source{Text: UnixLines(readfile.UTF8([]byte(text))), Dialect: HCL}
 		ends, exceeded := splitHCL(src, withLongList, 1)
 		if exceeded != nil && len(text) > maxDepth || checkText(src) != nil {
 			return
@@ -43,13 +43,13 @@ func FuzzSplitHCL(f *testing.F) {
 		for _, end := range ends {
 			sum, start = sum+statements(start, end), end
 		}
-		whole := statements(0, len(src.text))
+		whole := statements(0, len(src.Text))
 		wholeParses, partsParse := whole >= 0, sum >= 0
 		if wholeParses && sum != whole {
 			t.Fatalf("got %d statements in the parts that end at %v, want %d", sum, ends, whole)
 		}
-		if partsParse && start != len(src.text) {
-			t.Fatalf("the parts have no syntax error and end at %v, want the last to end at %d", ends, len(src.text))
+		if partsParse && start != len(src.Text) {
+			t.Fatalf("the parts have no syntax error and end at %v, want the last to end at %d", ends, len(src.Text))
 		}
 	})
 }

@@ -14,7 +14,7 @@ func TestDuplicatesInLongHCLMapping(t *testing.T) {
 	for i := range 2 * scannedKeys {
 		keys += fmt.Sprintf("A%d = 1\n", i)
 	}
-	src := &source{text: []byte("a = {\n" + keys + keys + "}"), dialect: hclDialect}
+	src := &Source{Text: []byte("a = {\n" + keys + keys + "}"), Dialect: HCL}
 	_, problems := parseHCL(src, anyValue, hidesNothing)
 	assert.Len(t, problems.Errors(), 2*scannedKeys, "each duplicate key should be an error")
 }

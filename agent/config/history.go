@@ -17,26 +17,26 @@ type History struct {
 }
 
 // readSizes reads the sizes of the history section, which may be nil.
-func (h *History) readSizes(out *collector, s *node) {
-	h.MaxSize = sizeOf(out, s.get("maxSize"), "history.maxSize", "1M")
-	h.MaxOutput = sizeOf(out, cmp.Or(s.get("maxOutput"), &node{text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
+func (h *History) readSizes(out *collector, s *Node) {
+	h.MaxSize = sizeOf(out, s.Get("maxSize"), "history.maxSize", "1M")
+	h.MaxOutput = sizeOf(out, cmp.Or(s.Get("maxOutput"), &Node{Text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
 }
 
 // noteAgeWithoutUnit notes a maxAge that is a plain number, which many take for days. n may be nil.
-func noteAgeWithoutUnit(out *collector, n *node) {
+func noteAgeWithoutUnit(out *collector, n *Node) {
 	if _, isNumber := parseInt(textOr(n, "")); isNumber {
-		message := spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.text + " seconds"
-		out.note(n.pos, "history.maxAge", message, "write "+n.text+"d for days, or "+n.text+"s for seconds")
+		message := Spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.Text + " seconds"
+		out.note(n.Pos, "history.maxAge", message, "write "+n.Text+"d for days, or "+n.Text+"s for seconds")
 	}
 }
 
 // sizeOf reads a number of bytes, and reports one below least. It returns 0 if n is absent or invalid.
-func sizeOf(out *collector, n *node, key, least string) int64 {
-	if !n.is(scalar) {
+func sizeOf(out *collector, n *Node, key, least string) int64 {
+	if !n.Is(Scalar) {
 		return 0
 	}
 	low, _ := parseBytes(least)
-	switch bytes, ok := parseBytes(n.text); {
+	switch bytes, ok := parseBytes(n.Text); {
 	case !ok || bytes < low:
 		out.must(n, key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
 	case bytes >= math.MaxInt64:

@@ -10,14 +10,14 @@ import (
 )
 
 // include reads what a file includes, in order.
-func (r *fileReader) include(f *file, paths *node) {
-	for _, p := range paths.items {
+func (r *fileReader) include(f *file, paths *Node) {
+	for _, p := range paths.Items {
 		switch {
 		case r.full:
 			return
-		case p.text == "":
-			r.fail(p.pos, "include", "include path is empty", "")
-		case isPattern(p.text):
+		case p.Text == "":
+			r.fail(p.Pos, "include", "include path is empty", "")
+		case isPattern(p.Text):
 			// Their parent has no defaults, so those of one team do not reach the jobs of the including file.
 			f.includes = append(f.includes, &file{includes: r.includeMatches(p)})
 		default:
@@ -29,37 +29,37 @@ func (r *fileReader) include(f *file, paths *node) {
 }
 
 // includeFile reads the file that a value of include names. It returns nil if the path is not allowed.
-func (r *fileReader) includeFile(p *node) *file {
-	if bundleOf(p.src) == nil {
-		if r.closesCycle(p, absolute(p.path())) {
+func (r *fileReader) includeFile(p *Node) *file {
+	if bundleOf(p.Src) == nil {
+		if r.closesCycle(p, absolute(p.Path())) {
 			return nil
 		}
-		return cmp.Or(r.open(p.path(), readfile.Regular, p), &file{})
+		return cmp.Or(r.open(p.Path(), readfile.Regular, p), &file{})
 	}
 	name := within(r.collector, p, "include")
 	if name == "" || r.closesCycle(p, bundledPath+name) {
 		return nil
 	}
-	return cmp.Or(r.openBundled(bundleOf(p.src), name, p), &file{})
+	return cmp.Or(r.openBundled(bundleOf(p.Src), name, p), &file{})
 }
 
 // includeMatches reads the files that a pattern matches, except the one in which it is written.
-func (r *fileReader) includeMatches(pattern *node) (files []*file) {
-	if bundleOf(pattern.src) != nil && within(r.collector, pattern, "include") == "" {
+func (r *fileReader) includeMatches(pattern *Node) (files []*file) {
+	if bundleOf(pattern.Src) != nil && within(r.collector, pattern, "include") == "" {
 		return nil
 	}
 	matches, err := r.expand(pattern, isIncludeOnly)
 	if err != nil {
-		r.fail(pattern.pos, "include", quote(pattern.text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
+		r.fail(pattern.Pos, "include", quote(pattern.Text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
 		return nil
 	}
 	matches = slices.DeleteFunc(matches, func(file string) bool { return !isConfigName(path.Base(file)) })
 	if len(matches) == 0 {
-		r.note(pattern.pos, "include", "no file matches "+quote(pattern.text), "the pattern is relative to this file's directory")
+		r.note(pattern.Pos, "include", "no file matches "+quote(pattern.Text), "the pattern is relative to this file's directory")
 	}
 	for _, match := range matches {
-		p := &node{pos: pattern.pos, text: match}
-		isSelf := absolute(p.path()) == absolute(p.src.name)
+		p := &Node{Pos: pattern.Pos, Text: match}
+		isSelf := absolute(p.Path()) == absolute(p.Src.Name)
 		if !isSelf && !r.full {
 			files = append(files, r.includeFile(p))
 		}
@@ -68,7 +68,7 @@ func (r *fileReader) includeMatches(pattern *node) (files []*file) {
 }
 
 // closesCycle reports an error if the file with a source.path is being read. p is the value that names it.
-func (r *fileReader) closesCycle(p *node, path string) bool {
+func (r *fileReader) closesCycle(p *Node, path string) bool {
 	open := r.files[path]
 	if open == nil || open.depth == 0 {
 		return false
@@ -78,6 +78,6 @@ func (r *fileReader) closesCycle(p *node, path string) bool {
 	if len(cycle) > 2*shown {
 		cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
 	}
-	r.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+p.path(), "")
+	r.fail(p.Pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+p.Path(), "")
 	return true
 }

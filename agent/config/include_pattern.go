@@ -20,8 +20,8 @@ func isPattern(text string) bool { return strings.Contains(text, "*") }
 
 // expand returns the paths that a pattern matches, in name order. They begin as the pattern does. A hidden name matches
 // only a part of the pattern that is hidden too.
-func (r *fileReader) expand(pattern *node, hidden func(name string) bool) ([]string, error) {
-	text := filepath.ToSlash(pattern.text)
+func (r *fileReader) expand(pattern *Node, hidden func(name string) bool) ([]string, error) {
+	text := filepath.ToSlash(pattern.Text)
 	if strings.Contains(text, "**") {
 		return nil, errors.New("** is not supported")
 	}
@@ -34,7 +34,7 @@ func (r *fileReader) expand(pattern *node, hidden func(name string) bool) ([]str
 		}
 		var matches []string
 		for _, dir := range paths {
-			names, err := r.namesIn(&node{pos: pattern.pos, text: dir})
+			names, err := r.namesIn(&Node{Pos: pattern.Pos, Text: dir})
 			if err != nil {
 				return nil, fmt.Errorf("cannot read %s: %s", dir, reason(err))
 			}
@@ -53,21 +53,21 @@ func (r *fileReader) expand(pattern *node, hidden func(name string) bool) ([]str
 }
 
 // namesIn returns the sorted names in the directory that a value refers to; none if that is no directory.
-func (r *fileReader) namesIn(dir *node) ([]string, error) {
+func (r *fileReader) namesIn(dir *Node) ([]string, error) {
 	var names []string
 	var err error
-	switch b := bundleOf(dir.src); {
+	switch b := bundleOf(dir.Src); {
 	case b != nil && b.dirs != nil:
 		names, err = b.readDir(within(r.collector, dir, "include"))
 	case b != nil:
 		return r.listingOf(b, b.Files).names(within(r.collector, dir, "include")), nil
 	case r.disk.replay:
-		return r.listingOf(nil, r.disk.texts).names(absolute(dir.path())), nil
+		return r.listingOf(nil, r.disk.texts).names(absolute(dir.Path())), nil
 	default:
-		r.disk.watch(dir.path())
-		r.disk.patternDirs[absolute(dir.path())] = true
-		r.disk.checkWriters(absolute(dir.path()), true)
-		names, err = r.disk.names(dir.path())
+		r.disk.watch(dir.Path())
+		r.disk.patternDirs[absolute(dir.Path())] = true
+		r.disk.checkWriters(absolute(dir.Path()), true)
+		names, err = r.disk.names(dir.Path())
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil

@@ -22,7 +22,7 @@ const maxNameLength = 128
 type jobBuilder struct {
 	*jobReader
 	*rawJob
-	all *node // own and defaults merged
+	all *Node // own and defaults merged
 }
 
 // defaultShell returns the default shell. It is empty on Windows, which selects the command
@@ -37,16 +37,16 @@ func defaultShell() string {
 // build sets and returns the typed form of a job.
 func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b := &jobBuilder{jr, r, r.settings(jr.entries[:0])}
-	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
+	b.job, b.inJob = new(b.defaultJob), b.own.Str("name")
 	defer func() { b.inJob = "" }()
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
 	b.job.Sensor = r.sensor
 	if b.bundled() {
-		b.job.Version = bundleOf(b.own.src).Version
+		b.job.Version = bundleOf(b.own.Src).Version
 	}
 	b.readKeys()
 	if r.writtenCommand != nil {
-		b.job.Implied.WrittenArgv = texts(r.writtenCommand.items)
+		b.job.Implied.WrittenArgv = texts(r.writtenCommand.Items)
 	}
 	b.refuseSharedCheck()
 	b.noteBackground()
@@ -68,7 +68,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()
 	b.environment()
-	b.job.LiteralPath = b.own.src != nil && b.own.src.dialect == crontabDialect
+	b.job.LiteralPath = b.own.Src != nil && b.own.Src.Dialect == Crontab
 	b.namesWithoutEnvFile()
 	b.parameters()
 	b.warnOfSkippedVariables()
@@ -79,7 +79,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.resources()
 	b.account()
 	b.job.SecretEnv = b.sourceEnv
-	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.get("captureStdout") == nil && !b.job.CaptureStdout
+	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.Get("captureStdout") == nil && !b.job.CaptureStdout
 	b.mailCopiedEntry()
 	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
@@ -92,42 +92,42 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 // readKeys stores and checks each key that the job sets.
 func (b *jobBuilder) readKeys() {
 	b.overlay(b.all, jobKeys, "", b.job)
-	for i := range b.all.entries {
-		if e := &b.all.entries[i]; !e.value.bad {
-			b.key(e.key, e.value)
+	for i := range b.all.Entries {
+		if e := &b.all.Entries[i]; !e.Value.Bad {
+			b.key(e.Key, e.Value)
 		}
 	}
 }
 
 // commandValue returns the value of command or script, or nil.
-func (r *rawJob) commandValue() *node { return cmp.Or(r.own.get("command"), r.own.get("script")) }
+func (r *rawJob) commandValue() *Node { return cmp.Or(r.own.Get("command"), r.own.Get("script")) }
 
 // name checks the present or the former name of the job.
-func (b *jobBuilder) name(key string, n *node) {
+func (b *jobBuilder) name(key string, n *Node) {
 	switch {
-	case n.blank():
-		b.fail(n.pos, key, "the name is empty", "")
-	case utf8.RuneCountInString(n.text) > maxNameLength:
-		b.fail(n.pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
-	case strings.ContainsFunc(n.text, election.Misleads):
-		b.fail(n.pos, key, "the name "+quote(n.text)+" contains control characters", "remove them")
+	case n.Blank():
+		b.fail(n.Pos, key, "the name is empty", "")
+	case utf8.RuneCountInString(n.Text) > maxNameLength:
+		b.fail(n.Pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.Text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
+	case strings.ContainsFunc(n.Text, election.Misleads):
+		b.fail(n.Pos, key, "the name "+quote(n.Text)+" contains control characters", "remove them")
 	}
 }
 
 // maxDescriptionLength is in characters. Each list of jobs and each report carries the whole text.
 const maxDescriptionLength = 2000
 
-func (b *jobBuilder) description(n *node) {
-	b.job.Description = strings.TrimSpace(n.text)
+func (b *jobBuilder) description(n *Node) {
+	b.job.Description = strings.TrimSpace(n.Text)
 	if length := utf8.RuneCountInString(b.job.Description); length > maxDescriptionLength {
 		message := fmt.Sprintf("the description has %d characters, at most %d are allowed", length, maxDescriptionLength)
-		b.fail(n.pos, "description", message, "link to a longer text")
+		b.fail(n.Pos, "description", message, "link to a longer text")
 	}
 }
 
 // key checks what the schema cannot express for one key, and reads those without a field of
 // the same name.
-func (b *jobBuilder) key(key string, n *node) {
+func (b *jobBuilder) key(key string, n *Node) {
 	j := b.job
 	switch key {
 	case "name", "renamedFrom":
@@ -138,8 +138,8 @@ func (b *jobBuilder) key(key string, n *node) {
 		j.Labels = b.labels(n, key)
 		j.Implied.WrittenLabels = writtenLabels(n, j.Labels)
 	case "approval":
-		if hasCommand := b.commandValue() != nil || b.own.get("image") != nil; j.Approval == hasCommand || j.Approval && b.own.get("after") == nil {
-			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
+		if hasCommand := b.commandValue() != nil || b.own.Get("image") != nil; j.Approval == hasCommand || j.Approval && b.own.Get("after") == nil {
+			b.fail(n.Pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
 		}
 	case "onReject":
 		if !j.Approval {
@@ -148,10 +148,10 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "command":
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
 		b.noteLinesForCmd(n)
-		if n.kind == list && len(n.items) == 0 {
-			b.fail(n.pos, key, "the command is an empty list", "list the program, then its arguments")
-		} else if n.kind == list && n.items[0].blank() {
-			b.fail(n.items[0].pos, key, "the first entry of the command is empty", "list the program, then its arguments")
+		if n.Kind == List && len(n.Items) == 0 {
+			b.fail(n.Pos, key, "the command is an empty list", "list the program, then its arguments")
+		} else if n.Kind == List && n.Items[0].Blank() {
+			b.fail(n.Items[0].Pos, key, "the first entry of the command is empty", "list the program, then its arguments")
 		}
 	case "shell":
 		b.noNUL(n, key)
@@ -160,20 +160,20 @@ func (b *jobBuilder) key(key string, n *node) {
 		b.streamPrefix(n)
 	case "workingDirectory":
 		b.noNUL(n, key)
-		if n.kind == scalar && n.text != "" && !filepath.IsAbs(n.text) { // blank clears an inherited value
+		if n.Kind == Scalar && n.Text != "" && !filepath.IsAbs(n.Text) { // blank clears an inherited value
 			b.must(n, key, "an absolute path")
 		}
 	case "startingDeadline":
-		j.OwnDeadline = n.kind == scalar
+		j.OwnDeadline = n.Kind == Scalar
 	case "executionTimeout":
 		if j.ExecutionTimeout == forever {
 			j.ExecutionTimeout = 0
 		}
 	case "failsWhen":
-		_, j.StatesStderrRule = parseBool(n.str("producesStderr"))
+		_, j.StatesStderrRule = parseBool(n.Str("producesStderr"))
 	case "onFailure":
-		b.overlay(n.get("retry"), retryKeys, "onFailure.retry.", &j.Retry)
-		b.partialRetry(n.get("retry"))
+		b.overlay(n.Get("retry"), retryKeys, "onFailure.retry.", &j.Retry)
+		b.partialRetry(n.Get("retry"))
 		j.OnFailure = b.hooks(key, n)
 	case "onPermanentFailure":
 		j.OnPermanentFailure = b.hooks(key, n)
@@ -182,8 +182,8 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "onMiss":
 		j.OnMiss = b.hooks(key, n)
 	case "onLate":
-		if j.OnLate = b.hooks(key, n); j.SLA == (jobspec.SLA{}) && b.own.get(key) != nil {
-			b.fail(n.pos, key, spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
+		if j.OnLate = b.hooks(key, n); j.SLA == (jobspec.SLA{}) && b.own.Get(key) != nil {
+			b.fail(n.Pos, key, Spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "onApproval":
 		if hooks := b.hooks(key, n); j.Approval {
@@ -192,18 +192,18 @@ func (b *jobBuilder) key(key string, n *node) {
 			b.noEffect(b.own, "", "on a job without approval", "move this key to the job that has approval: true", key)
 		}
 	case "sla":
-		j.OwnChainLimit = b.own.get(key).get("maxChainRuntimeSeconds") != nil
-		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
+		j.OwnChainLimit = b.own.Get(key).Get("maxChainRuntimeSeconds") != nil
+		if strings.EqualFold(strings.TrimSpace(b.all.Str("schedule")), "@reboot") {
 			b.noEffect(n, "sla.", "on a job that runs @reboot: it is never due", "remove it", "lateAfterSeconds")
-		} else if strings.TrimSpace(b.all.str("schedule")) == "manual" {
-			b.noEffect(b.own.get(key), "sla.", "on a job that runs only on request: it is never due", "remove it", "lateAfterSeconds")
+		} else if strings.TrimSpace(b.all.Str("schedule")) == "manual" {
+			b.noEffect(b.own.Get(key), "sla.", "on a job that runs only on request: it is never due", "remove it", "lateAfterSeconds")
 		}
 	case "healthchecks":
 		j.Healthchecks = receiver[report.Healthchecks](b.decoder, b.all, jobKeys, key, nil)
 	case "statsd":
 		j.Statsd = shared(b.decoder, n, func() *report.Statsd { return decoded[report.Statsd](b.decoder, n, jobKeys.key(key), "statsd.") })
-		if h := n.get("host"); h != nil && j.Statsd.Host == "" {
-			b.fail(h.pos, "statsd.host", "host is blank", "")
+		if h := n.Get("host"); h != nil && j.Statsd.Host == "" {
+			b.fail(h.Pos, "statsd.host", "host is blank", "")
 		}
 	}
 }
@@ -211,37 +211,37 @@ func (b *jobBuilder) key(key string, n *node) {
 var retryKeys = jobKeys.key("onFailure").key("retry")
 
 // partialRetry notes where a default undoes what the keys of a retry section ask for.
-func (b *jobBuilder) partialRetry(n *node) {
+func (b *jobBuilder) partialRetry(n *Node) {
 	switch r := &b.job.Retry; {
-	case !n.is(mapping):
-	case len(n.entries) == 1 && n.get("initialDelay").isShort() && b.own.get("onFailure").get("retry") == nil:
+	case !n.Is(Mapping):
+	case len(n.Entries) == 1 && n.Get("initialDelay").IsShort() && b.own.Get("onFailure").Get("retry") == nil:
 		// retryDelay in defaults is meant for those jobs that have retries.
-	case n.get("maximumRetries") == nil:
+	case n.Get("maximumRetries") == nil:
 		b.ambiguous(n, "onFailure.retry", "the job is not retried, because it does not set the number of retries",
 			"to retry, add a number such as "+assignment(n, "retries", "3")+" to the job; to keep the job without retries, add "+assignment(n, "retries", "0"))
 	case r.Interrupted && r.Maximum == 0:
-		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n.get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
+		b.note(n.Get("maximumRetries").Pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+Spell(n.Get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
 	}
 }
 
 // commandOf reads a command: a line for the shell, or a list of arguments.
-func (d *decoder) commandOf(n *node, key string) (line string, argv []string) {
-	for _, item := range n.oneOrMany() {
+func (d *decoder) commandOf(n *Node, key string) (line string, argv []string) {
+	for _, item := range n.OneOrMany() {
 		d.noNUL(item, key)
-		if name := firstInvisible(item.text); name != "" {
-			d.note(item.pos, key, "the command contains "+name+", which does not separate words", invisibleHint)
+		if name := firstInvisible(item.Text); name != "" {
+			d.note(item.Pos, key, "the command contains "+name+", which does not separate words", invisibleHint)
 		}
 	}
-	if n.kind == scalar {
-		return n.text, nil
+	if n.Kind == Scalar {
+		return n.Text, nil
 	}
-	return "", texts(n.items)
+	return "", texts(n.Items)
 }
 
 // noNUL rejects NUL, which cannot be passed to a process.
-func (d *decoder) noNUL(n *node, key string) {
-	if n.kind == scalar && strings.Contains(n.text, "\x00") {
-		d.fail(n.pos, key, spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
+func (d *decoder) noNUL(n *Node, key string) {
+	if n.Kind == Scalar && strings.Contains(n.Text, "\x00") {
+		d.fail(n.Pos, key, Spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
 	}
 }
 
@@ -249,34 +249,34 @@ func (d *decoder) noNUL(n *node, key string) {
 // one: yacron2 1.2 appended it.
 func (b *jobBuilder) replacedLists() {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
-		path := func(n *node) *node { return n.get(hook).get("report").get("shell").get("command") }
+		path := func(n *Node) *Node { return n.Get(hook).Get("report").Get("shell").Get("command") }
 		own, inherited := path(b.own), path(b.defaults)
-		if own.is(list) && inherited.is(list) && !b.own.get(hook).get("report").isShort() {
-			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
+		if own.Is(List) && inherited.Is(List) && !b.own.Get(hook).Get("report").IsShort() {
+			b.note(own.Pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
 		}
 	}
 }
 
 // streamPrefix checks the placeholders: {job_name}, {stream_name}, and doubled braces
 // for literal ones.
-func (b *jobBuilder) streamPrefix(n *node) {
+func (b *jobBuilder) streamPrefix(n *Node) {
 	const hint = "the placeholders are {job_name} and {stream_name}; write {{ and }} for braces"
-	text := n.text
+	text := n.Text
 	for i := 0; i < len(text); i++ {
 		switch {
 		case strings.HasPrefix(text[i:], "{{"), strings.HasPrefix(text[i:], "}}"):
 			i++
 		case text[i] == '}':
-			b.fail(n.at(i), "streamPrefix", "unmatched } in "+spell(n, "streamPrefix"), hint)
+			b.fail(n.At(i), "streamPrefix", "unmatched } in "+Spell(n, "streamPrefix"), hint)
 			return
 		case text[i] == '{':
 			end := strings.IndexByte(text[i:], '}')
 			if end < 0 {
-				b.fail(n.at(i), "streamPrefix", "unclosed { in "+spell(n, "streamPrefix"), hint)
+				b.fail(n.At(i), "streamPrefix", "unclosed { in "+Spell(n, "streamPrefix"), hint)
 				return
 			}
 			if name := text[i+1 : i+end]; name != "job_name" && name != "stream_name" {
-				b.fail(n.at(i), "streamPrefix", "unknown placeholder "+quote(text[i:i+end+1])+" in "+spell(n, "streamPrefix"), hint)
+				b.fail(n.At(i), "streamPrefix", "unknown placeholder "+quote(text[i:i+end+1])+" in "+Spell(n, "streamPrefix"), hint)
 				return
 			}
 			i += end

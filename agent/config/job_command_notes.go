@@ -13,7 +13,7 @@ var endsInBackground = lazyregexp.New(`[^&\\]&(?:[ \t]+#[^\n'"]*)?\s*$`)
 func (b *jobBuilder) noteBackground() {
 	var settings []string
 	if b.job.ConcurrencyPolicy == jobspec.Forbid {
-		settings = append(settings, forbidText(b.all.get("concurrencyPolicy")))
+		settings = append(settings, forbidText(b.all.Get("concurrencyPolicy")))
 	}
 	if b.job.ExecutionTimeout > 0 {
 		settings = append(settings, "the time limit")
@@ -21,13 +21,13 @@ func (b *jobBuilder) noteBackground() {
 	if len(settings) == 0 || run.UsesCmd(b.job.Shell) || !endsInBackground().MatchString(b.job.Command.Line) {
 		return
 	}
-	b.note(b.own.get("command").pos, "command", "the command ends in &, so the run does not wait for it: "+andList(settings)+plural(settings, " does", " do")+" not apply to the background process",
+	b.note(b.own.Get("command").Pos, "command", "the command ends in &, so the run does not wait for it: "+andList(settings)+plural(settings, " does", " do")+" not apply to the background process",
 		"remove the &")
 }
 
 // forbidText names the policy Forbid as the value n has it.
-func forbidText(n *node) string {
-	if n.isShort() {
+func forbidText(n *Node) string {
+	if n.IsShort() {
 		return "overlap"
 	}
 	return "Forbid"
@@ -37,9 +37,9 @@ func forbidText(n *node) string {
 var shellArguments = lazyregexp.New(`\S\s+(?:[-+/]|[^\s/\\]+(?:\s+-|$))`)
 
 // noteShellArguments notes a shell such as "/bin/bash -e", which is taken as the name of one file. n may be nil.
-func (d *decoder) noteShellArguments(n *node, key string) {
-	if n.is(scalar) && shellArguments().MatchString(n.text) && !d.host.Executable(n.text) {
-		d.note(n.pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
+func (d *decoder) noteShellArguments(n *Node, key string) {
+	if n.Is(Scalar) && shellArguments().MatchString(n.Text) && !d.host.Executable(n.Text) {
+		d.note(n.Pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
 			"write only the path of the shell, and set its options in the command, as in: set -e; ...")
 	}
 }

@@ -10,23 +10,23 @@ import (
 
 // nodes reads where the job may run.
 func (b *jobBuilder) nodes() {
-	n := b.all.get("nodes")
-	if !n.is(list) {
+	n := b.all.Get("nodes")
+	if !n.Is(List) {
 		return
 	}
 	seen := map[string]bool{}
-	for _, item := range n.items {
-		switch name := strings.TrimPrefix(item.text, "!"); {
-		case item.bad || item.kind != scalar:
+	for _, item := range n.Items {
+		switch name := strings.TrimPrefix(item.Text, "!"); {
+		case item.Bad || item.Kind != Scalar:
 		case name == "":
-			b.fail(item.pos, "nodes", quote(item.text)+" is not a node name or tag", "write the name or a tag of a node")
+			b.fail(item.Pos, "nodes", quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
-			b.fail(item.pos, "nodes", quote(item.text)+" contains control characters", "remove them")
+			b.fail(item.Pos, "nodes", quote(item.Text)+" contains control characters", "remove them")
 		case seen[name]:
-			b.fail(item.pos, "nodes", quote(name)+" is listed twice", "remove one of them")
+			b.fail(item.Pos, "nodes", quote(name)+" is listed twice", "remove one of them")
 		default:
 			seen[name] = true
-			b.job.Nodes = append(b.job.Nodes, item.text)
+			b.job.Nodes = append(b.job.Nodes, item.Text)
 		}
 	}
 	if b.disk.portable || b.onlyJob != "" {
@@ -40,7 +40,7 @@ func (b *jobBuilder) nodes() {
 	name := cmp.Or(b.nodeName, host)
 	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
 	if b.job.Excluded && b.ErrorCount() == 0 {
-		b.warn(n.pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
+		b.warn(n.Pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
 
@@ -50,13 +50,13 @@ func (b *jobBuilder) excludeAllButOne() {
 	if b.onlyJob == "" {
 		return
 	}
-	isEntry := b.own.src != nil && b.own.src.dialect == crontabDialect
+	isEntry := b.own.Src != nil && b.own.Src.Dialect == Crontab
 	b.job.Excluded = b.job.Name != b.onlyJob && !isEntry
 }
 
 // resources reads the limits of a run.
 func (b *jobBuilder) resources() {
-	if n := b.all.get("memoryLimit"); textOr(n, "") != "null" {
+	if n := b.all.Get("memoryLimit"); textOr(n, "") != "null" {
 		b.job.MemoryLimit = sizeOf(b.collector, n, "memoryLimit", "1M") // cgroup.MinMemory
 	}
 	if b.job.InContainer() { // The engine enforces the limits.
@@ -80,9 +80,9 @@ func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 	}
 	b.checkedLimits[key] = isProblem
 	if err := b.host.CheckLimits(limit); err != nil {
-		n := b.all.get(key)
-		b.add(n.pos, Diagnostic{
-			Severity: Warning, Key: key, Ignored: isProblem, Message: spell(n, key) + " has no effect here: " + err.Error(),
+		n := b.all.Get(key)
+		b.add(n.Pos, Diagnostic{
+			Severity: Warning, Key: key, Ignored: isProblem, Message: Spell(n, key) + " has no effect here: " + err.Error(),
 			Hint: "the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory",
 		})
 	}

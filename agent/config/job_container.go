@@ -15,18 +15,18 @@ func (b *jobBuilder) container() {
 	j := b.job
 	if j.Image == "" {
 		for _, key := range []string{"network", "volumes"} {
-			if n := b.own.get(key); n != nil {
-				b.fail(n.pos, key, key+" applies only to the new container of a job with image", "set image, or remove this key")
+			if n := b.own.Get(key); n != nil {
+				b.fail(n.Pos, key, key+" applies only to the new container of a job with image", "set image, or remove this key")
 			}
 		}
 		j.Network, j.Volumes = "", nil
 	}
 	switch {
 	case j.Container != "":
-		b.checkRunningContainer(b.all.get("container"))
+		b.checkRunningContainer(b.all.Get("container"))
 		b.checkAnyContainer("container")
 	case j.Image != "":
-		b.checkImage(b.all.get("image"))
+		b.checkImage(b.all.Get("image"))
 		b.checkAnyContainer("image")
 	default:
 		b.noteEngineCommand()
@@ -36,56 +36,56 @@ func (b *jobBuilder) container() {
 // choosePlace leaves at most one of container and image. The job's own key takes precedence over the other key in defaults.
 func (b *jobBuilder) choosePlace() {
 	j := b.job
-	ownsContainer, ownsImage := b.own.str("container") != "", b.own.str("image") != ""
+	ownsContainer, ownsImage := b.own.Str("container") != "", b.own.Str("image") != ""
 	switch {
 	case j.Approval && ownsContainer:
-		b.fail(b.own.get("container").pos, "container", "an approval runs no command, so it cannot have a container", "remove this key")
+		b.fail(b.own.Get("container").Pos, "container", "an approval runs no command, so it cannot have a container", "remove this key")
 		fallthrough
 	case j.Approval:
 		j.Container, j.Image = "", ""
 	case j.Container == "" || j.Image == "":
 	case ownsContainer == ownsImage:
-		b.fail(b.all.get("image").pos, "image", "a job cannot have both container and image",
+		b.fail(b.all.Get("image").Pos, "image", "a job cannot have both container and image",
 			"keep container to use a running container, or image to get a new container for each run")
 	case ownsContainer:
 		j.Image = ""
 	default:
 		j.Container = ""
 	}
-	if n := b.own.get("image"); n != nil && !n.bad && !ownsImage && !j.Approval && b.commandValue() == nil {
-		b.fail(n.pos, "image", "the job has neither an image nor a command", "name an image, or set command")
+	if n := b.own.Get("image"); n != nil && !n.Bad && !ownsImage && !j.Approval && b.commandValue() == nil {
+		b.fail(n.Pos, "image", "the job has neither an image nor a command", "name an image, or set command")
 	}
 }
 
-func (b *jobBuilder) checkRunningContainer(n *node) {
+func (b *jobBuilder) checkRunningContainer(n *Node) {
 	j := b.job
 	if !container.IsName(j.Container) {
 		b.must(n, "container", "the name of a container, a Compose service, or PROJECT/SERVICE")
 	}
 	const useImage = "use image instead of container"
 	b.refuseIn("container", "script", true, useImage+", or write a command")
-	b.refuseIn("container", "files", len(b.all.get("files").elements()) > 0, useImage)
-	b.refuseIn("container", "memoryLimit", textOr(b.all.get("memoryLimit"), "null") != "null", useImage+", or limit the container itself")
+	b.refuseIn("container", "files", len(b.all.Get("files").Elements()) > 0, useImage)
+	b.refuseIn("container", "memoryLimit", textOr(b.all.Get("memoryLimit"), "null") != "null", useImage+", or limit the container itself")
 	b.refuseIn("container", "cpuLimit", j.CPULimit != 0, useImage+", or limit the container itself")
 
 	inCluster := b.cfg.Cluster != nil && b.cfg.Cluster.ElectLeader || b.bundled()
 	if inCluster && j.ClusterPolicy != election.EveryNode && len(j.Nodes) == 0 {
-		b.warn(n.pos, "container", "the job has no nodes, so it can be given to a node that lacks the container "+j.Container,
+		b.warn(n.Pos, "container", "the job has no nodes, so it can be given to a node that lacks the container "+j.Container,
 			"list the nodes that have the container in nodes")
 	}
 }
 
-func (b *jobBuilder) checkImage(n *node) {
+func (b *jobBuilder) checkImage(n *Node) {
 	if err := container.CheckImage(b.job.Image); err != nil {
-		b.fail(n.pos, "image", quote(n.text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
+		b.fail(n.Pos, "image", quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
 	}
-	for _, item := range b.all.get("volumes").elements() {
-		if err := container.CheckVolume(item.text); err != nil && item.kind == scalar && !item.bad {
-			b.fail(item.pos, "volumes", "the volume "+quote(item.text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
+	for _, item := range b.all.Get("volumes").Elements() {
+		if err := container.CheckVolume(item.Text); err != nil && item.Kind == Scalar && !item.Bad {
+			b.fail(item.Pos, "volumes", "the volume "+quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
 		}
 	}
-	if n := b.own.get("command"); n.is(scalar) && n.blank() {
-		b.fail(n.pos, "command", "the command is empty", "to run the image's own command, remove this key")
+	if n := b.own.Get("command"); n.Is(Scalar) && n.Blank() {
+		b.fail(n.Pos, "command", "the command is empty", "to run the image's own command, remove this key")
 	}
 }
 
@@ -94,24 +94,24 @@ func (b *jobBuilder) checkAnyContainer(key string) {
 	j := b.job
 	b.refuseIn(key, "lostAfter", j.LostAfter != 0, "remove lostAfter: the agent cannot stop a run in time while the container engine hangs")
 	b.refuseIn(key, "nice", j.Nice != 0, "begin the command with nice")
-	if n := b.all.get("group"); n != nil && b.all.get("user") == nil {
-		b.fail(n.pos, "group", "in a container, group needs user", "set user too")
+	if n := b.all.Get("group"); n != nil && b.all.Get("user") == nil {
+		b.fail(n.Pos, "group", "in a container, group needs user", "set user too")
 	}
 	if runtime.GOOS != "linux" && !b.disk.portable && !j.Excluded {
-		b.fail(b.all.get(key).pos, key, "jobs in containers need an agent on Linux", "run the agent in a container, and mount the engine's socket")
+		b.fail(b.all.Get(key).Pos, key, "jobs in containers need an agent on Linux", "run the agent in a container, and mount the engine's socket")
 	}
 }
 
 // refuseIn refuses a key that has an effect, because the job has the key place.
 func (b *jobBuilder) refuseIn(place, key string, hasEffect bool, hint string) {
-	n := b.all.get(key)
-	if n == nil || n.bad || !hasEffect {
+	n := b.all.Get(key)
+	if n == nil || n.Bad || !hasEffect {
 		return
 	}
-	if b.own.get(key) == nil {
-		hint = "move " + spell(n, key) + " from defaults to the jobs that need it"
+	if b.own.Get(key) == nil {
+		hint = "move " + Spell(n, key) + " from defaults to the jobs that need it"
 	}
-	b.fail(n.pos, key, spell(n, key)+" cannot be combined with "+place, hint)
+	b.fail(n.Pos, key, Spell(n, key)+" cannot be combined with "+place, hint)
 }
 
 // engineCommand matches the beginning of a command that runs work in a container. The group is exec or run.
@@ -119,8 +119,8 @@ var engineCommand = lazyregexp.New(`^\s*(?:exec\s+|sudo\s+)?(?:\S*/)?(?:docker|p
 
 // noteEngineCommand notes a command whose work would outlive its run. Crontabs cannot use the keys that prevent that.
 func (b *jobBuilder) noteEngineCommand() {
-	n := b.own.get("command")
-	if n == nil || b.own.src != nil && b.own.src.dialect == crontabDialect {
+	n := b.own.Get("command")
+	if n == nil || b.own.Src != nil && b.own.Src.Dialect == Crontab {
 		return
 	}
 	c := &b.job.Command
@@ -132,5 +132,5 @@ func (b *jobBuilder) noteEngineCommand() {
 	if match[1] == "run" {
 		hint = "set image, and network and volumes if necessary, and keep only the inner command"
 	}
-	b.note(n.pos, "command", "the time limit and cancel end only the engine's client, and the work in the container continues", hint)
+	b.note(n.Pos, "command", "the time limit and cancel end only the engine's client, and the work in the container continues", hint)
 }

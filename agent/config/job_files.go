@@ -13,7 +13,7 @@ func readJobFile(path string, limit int64) ([]byte, error) {
 
 // fileProblem says why a file that jobs refer to cannot be used.
 type fileProblem struct {
-	at                 pos
+	at                 Pos
 	key, message, hint string
 }
 
@@ -21,7 +21,7 @@ type fileProblem struct {
 // configuration that works. A starting agent has none, and would lose all jobs: it disables only this one, and only if
 // the job needs the file.
 func (b *jobBuilder) unusableFile(p fileProblem, needed bool) {
-	newVersion := b.bundled() && !bundleOf(b.own.src).WasInEffect
+	newVersion := b.bundled() && !bundleOf(b.own.Src).WasInEffect
 	if !b.starting || newVersion {
 		b.fail(p.at, p.key, p.message, p.hint)
 		return
@@ -35,7 +35,7 @@ func (b *jobBuilder) continueWithout(p fileProblem, needed bool) {
 		b.warn(p.at, p.key, p.message, p.hint)
 		return
 	}
-	b.disable(&node{pos: p.at}, p.key, p.message, nil)
+	b.disable(&Node{Pos: p.at}, p.key, p.message, nil)
 	b.lacksFile = true
 	b.cfg.lackingFile = append(b.cfg.lackingFile, b.job)
 }

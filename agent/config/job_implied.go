@@ -3,10 +3,10 @@ package config
 // impliedDefaults adjusts the defaults that would otherwise undo a setting of the job.
 func (b *jobBuilder) impliedDefaults() {
 	j := b.job
-	if _, isStated := parseBool(b.all.str("captureStdout")); !isStated && j.FailsWhen.ProducesStdout {
+	if _, isStated := parseBool(b.all.Str("captureStdout")); !isStated && j.FailsWhen.ProducesStdout {
 		j.CaptureStdout, j.Implied.CaptureStdout = true, true
 	}
-	hasMaximum := b.all.get("onFailure").get("retry").str("maximumDelay") != ""
+	hasMaximum := b.all.Get("onFailure").Get("retry").Str("maximumDelay") != ""
 	if r := &j.Retry; !hasMaximum && r.InitialDelay > r.MaximumDelay {
 		r.MaximumDelay, j.Implied.MaximumDelay = r.InitialDelay, true
 	}
@@ -15,8 +15,8 @@ func (b *jobBuilder) impliedDefaults() {
 // noteUncapturedRules notes the rules about a stream that the job explicitly does not capture.
 func (b *jobBuilder) noteUncapturedRules() {
 	note := func(rule, capture string) {
-		n := b.all.get("failsWhen").get(rule)
-		b.note(n.pos, "failsWhen."+rule, spell(n, rule)+" has no effect, because "+spell(n, capture)+" is false", "remove one of the keys")
+		n := b.all.Get("failsWhen").Get(rule)
+		b.note(n.Pos, "failsWhen."+rule, Spell(n, rule)+" has no effect, because "+Spell(n, capture)+" is false", "remove one of the keys")
 	}
 	if b.job.FailsWhen.ProducesStdout && !b.job.CaptureStdout {
 		note("producesStdout", "captureStdout")

@@ -5,14 +5,14 @@ import "github.com/yacron2/yacron2/election"
 // notePoolKeys notes where distribution and retry.elsewhere have no effect. Values from defaults are not noted, because
 // they are meant for the jobs to which they apply.
 func (b *jobBuilder) notePoolKeys() {
-	if n := b.own.get("distribution"); n != nil && !n.bad {
+	if n := b.own.Get("distribution"); n != nil && !n.Bad {
 		if when := b.whenDistributionIsIgnored(); when != "" {
-			b.note(n.pos, "distribution", "distribution has no effect "+when, "remove it")
+			b.note(n.Pos, "distribution", "distribution has no effect "+when, "remove it")
 		}
 	}
-	if n := b.own.get("onFailure").get("retry").get("elsewhere"); n != nil && b.job.Retry.Elsewhere {
+	if n := b.own.Get("onFailure").Get("retry").Get("elsewhere"); n != nil && b.job.Retry.Elsewhere {
 		if when := b.whenElsewhereIsIgnored(); when != "" {
-			b.note(n.pos, "onFailure.retry.elsewhere", "elsewhere has no effect "+when, "remove it")
+			b.note(n.Pos, "onFailure.retry.elsewhere", "elsewhere has no effect "+when, "remove it")
 		}
 	}
 }
@@ -31,9 +31,9 @@ func (b *jobBuilder) whenDistributionIsIgnored() string {
 }
 
 func (b *jobBuilder) whenElsewhereIsIgnored() string {
-	limit := b.all.get("onFailure").get("retry").get("maximumRetries")
-	if limit != nil && !limit.bad && b.job.Retry.Maximum == 0 { // partialRetry notes a missing limit.
-		return "while " + spell(limit, "maximumRetries") + " is 0"
+	limit := b.all.Get("onFailure").Get("retry").Get("maximumRetries")
+	if limit != nil && !limit.Bad && b.job.Retry.Maximum == 0 { // partialRetry notes a missing limit.
+		return "while " + Spell(limit, "maximumRetries") + " is 0"
 	}
 	return b.whenNoNodeIsChosen()
 }

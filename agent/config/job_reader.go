@@ -38,7 +38,7 @@ type jobReader struct {
 	earlierEnvFiles  map[string]envFile     // of Sources.Previous, by path
 	outdatedEnvFiles map[string]fileProblem // see reportOutdatedEnvFiles
 
-	mailedEntries map[pos]crontabEntry // see mailCopiedEntry
+	mailedEntries map[Pos]crontabEntry // see mailCopiedEntry
 
 	shipper        *shipper
 	sets           memo[shippedSet, *jobfiles.Set]
@@ -46,13 +46,13 @@ type jobReader struct {
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]
-	entries        [32]entry // of jobBuilder.all, reused for each job
+	entries        [32]Entry // of jobBuilder.all, reused for each job
 	lastNames      variableList
 	lastEnv        sharedEnv
 	lastRunAs      *Account        // consecutive jobs with the same account share it
 	checkedZone    bool            // see checkLocalZone
 	checkedLimits  map[string]bool // see checkLimit
-	checkedSecrets map[*node]bool  // see checkSecretFile
+	checkedSecrets map[*Node]bool  // see checkSecretFile
 }
 
 // read builds the jobs of all files and checks the rules that involve several of them.
@@ -68,14 +68,14 @@ func (jr *jobReader) read(raw []rawJob) {
 			byName[r.job.Name] = r
 		} else if r.job.Name != "" {
 			hint := "rename one of them"
-			if r.own.src.dialect == crontabDialect {
+			if r.own.Src.Dialect == Crontab {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
-			if bundleOf(r.own.src) != bundleOf(first.own.src) {
+			if bundleOf(r.own.Src) != bundleOf(first.own.Src) {
 				hint = "define the job either in the host's configuration or in the applied files, not in both"
 			}
-			jr.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
-				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
+			jr.add(r.own.Get("name").Pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
+				Message: "duplicate job name, first defined at " + fileLine(first.own.Get("name").Pos), Hint: hint})
 		}
 	}
 	jr.reportOutdatedEnvFiles()
@@ -97,7 +97,7 @@ func (jr *jobReader) read(raw []rawJob) {
 // warnSimultaneous warns if at least ten jobs, and more than a quarter of all, start at one instant.
 // A job that uses a limit does not count, because the limit decides how many start.
 func warnSimultaneous(out *collector, raw []rawJob) {
-	groups := map[schedule.Key][]*node{}
+	groups := map[schedule.Key][]*Node{}
 	total := 0
 	for _, r := range raw {
 		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && j.Schedule.Timed() {
@@ -109,7 +109,7 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	}
 	for _, jobs := range groups {
 		if n := len(jobs); n >= 10 && 4*n > total {
-			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes, or give them a limit with uses")
+			out.warn(jobs[0].Get("schedule").Pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes, or give them a limit with uses")
 		}
 	}
 }
@@ -150,7 +150,7 @@ type chains struct {
 
 // link gives a job the schedule of the jobs before it, and returns whether it has one.
 func (c *chains) link(r *rawJob) bool {
-	job, n := r.job, r.own.get("after")
+	job, n := r.job, r.own.Get("after")
 	if n == nil || c.done[r] {
 		return job.Schedule != nil
 	}
@@ -158,11 +158,11 @@ func (c *chains) link(r *rawJob) bool {
 	defer func() { c.done[r], c.path, c.inJob = true, c.path[:len(c.path)-1], "" }()
 	refuse := func(message, hint string) bool {
 		c.inJob = job.Name
-		c.fail(n.pos, "after", message, hint)
+		c.fail(n.Pos, "after", message, hint)
 		return false
 	}
 	switch {
-	case r.own.get("schedule") != nil:
+	case r.own.Get("schedule") != nil:
 		return refuse("schedule and after are mutually exclusive", "remove one of the keys")
 	case len(job.After) == 0:
 		return refuse("after is an empty list", "list the jobs that this one depends on, or set a schedule")

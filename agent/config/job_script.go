@@ -17,8 +17,8 @@ import (
 // shippedFiles reads the keys script and files. All nodes read the files, even those that never run the job, because the
 // contents count for the job-set ID.
 func (b *jobBuilder) shippedFiles() {
-	script, list := b.scriptPath(), b.all.get("files")
-	if b.job.Approval || script == nil && len(list.elements()) == 0 {
+	script, list := b.scriptPath(), b.all.Get("files")
+	if b.job.Approval || script == nil && len(list.Elements()) == 0 {
 		return
 	}
 	set, err := b.readSet(script, list)
@@ -34,18 +34,18 @@ func (b *jobBuilder) shippedFiles() {
 }
 
 // scriptPath reads the key script as the job's command. It returns the value that names the file, or nil.
-func (b *jobBuilder) scriptPath() *node {
-	n := b.own.get("script")
-	if n == nil || n.bad {
+func (b *jobBuilder) scriptPath() *Node {
+	n := b.own.Get("script")
+	if n == nil || n.Bad {
 		return nil
 	}
-	words := n.oneOrMany()
+	words := n.OneOrMany()
 	switch {
-	case len(words) > 0 && words[0].kind != scalar: // The checker reports it.
-	case b.own.get("command") != nil:
-		b.fail(n.pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
-	case len(words) == 0 || words[0].blank():
-		b.fail(n.pos, "script", "the path of the script is empty", "write the path, or a list of the path and the arguments")
+	case len(words) > 0 && words[0].Kind != Scalar: // The checker reports it.
+	case b.own.Get("command") != nil:
+		b.fail(n.Pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
+	case len(words) == 0 || words[0].Blank():
+		b.fail(n.Pos, "script", "the path of the script is empty", "write the path, or a list of the path and the arguments")
 	default:
 		b.commandOf(n, "script")
 		b.job.Command.Argv = texts(words)
@@ -55,10 +55,10 @@ func (b *jobBuilder) scriptPath() *node {
 }
 
 // readSet reads the job's files. script and list may be nil.
-func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
+func (b *jobBuilder) readSet(script, list *Node) (*jobfiles.Set, error) {
 	// The jobs that forEach makes from one definition have the same YAML nodes, so they share one Set.
-	return b.sets.get(shippedSet{b.own.src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
-		files, err := b.shipper.listed(b.own.src, list)
+	return b.sets.get(shippedSet{b.own.Src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
+		files, err := b.shipper.listed(b.own.Src, list)
 		if err != nil {
 			return nil, err
 		}
@@ -66,42 +66,42 @@ func (b *jobBuilder) readSet(script, list *node) (*jobfiles.Set, error) {
 			b.warnOfSourcedFile(list, f)
 		}
 		if script != nil {
-			f, err := b.shipper.named(b.own.src, script, "script")
+			f, err := b.shipper.named(b.own.Src, script, "script")
 			if err != nil {
 				return nil, err
 			}
 			files = append(slices.Clip(files), f)
 		}
-		dir, _ := nameOf(b.own.src, withText(b.own, ".")) // A file is within its own configuration directory.
+		dir, _ := nameOf(b.own.Src, withText(b.own, ".")) // A file is within its own configuration directory.
 		return jobfiles.NewSet(dir, files), nil
 	})
 }
 
 // shippedSet identifies the values from which a jobfiles.Set is read.
 type shippedSet struct {
-	job          *source
-	script, list *node
+	job          *Source
+	script, list *Node
 }
 
 // readScript checks the script in a set, and finds out how to run it.
-func (b *jobBuilder) readScript(set *jobfiles.Set, n *node) error {
-	name, _ := nameOf(b.own.src, n) // The file has been read.
+func (b *jobBuilder) readScript(set *jobfiles.Set, n *Node) error {
+	name, _ := nameOf(b.own.Src, n) // The file has been read.
 	text := set.File(name).Content
 	interpreter, extension := interpreterOf(text), strings.ToLower(path.Ext(name))
-	problem := &fileProblem{at: n.pos, key: "script"}
+	problem := &fileProblem{at: n.Pos, key: "script"}
 	switch fault := editorFault(name, text); {
 	case fault != "":
-		problem.message, problem.hint = "the script "+quote(n.text)+" "+fault, editorFaultHint
+		problem.message, problem.hint = "the script "+quote(n.Text)+" "+fault, editorFaultHint
 	case len(bytes.TrimSpace(text)) == 0:
-		problem.message = "the script " + quote(n.text) + " is empty"
+		problem.message = "the script " + quote(n.Text) + " is empty"
 	case interpreter == nil && bytes.IndexByte(text, 0) >= 0:
-		problem.message = quote(n.text) + " is a binary file, not a script"
-		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.text
+		problem.message = quote(n.Text) + " is a binary file, not a script"
+		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.Text
 	case interpreter == nil && bytes.HasPrefix(bytes.TrimSpace(text), []byte("#!")):
-		problem.message = "the script " + quote(n.text) + " does not begin with a complete #! line"
+		problem.message = "the script " + quote(n.Text) + " does not begin with a complete #! line"
 		problem.hint = "name the interpreter in the first line, and remove any empty lines and spaces before the #!"
-	case interpreter == nil && otherLanguages[extension] != "" && isUnixShell(b.all.str("shell")):
-		problem.message = "the script " + quote(n.text) + " has no #! line, so the shell would run it"
+	case interpreter == nil && otherLanguages[extension] != "" && isUnixShell(b.all.Str("shell")):
+		problem.message = "the script " + quote(n.Text) + " has no #! line, so the shell would run it"
 		problem.hint = "begin the script with a line such as #!/usr/bin/env " + otherLanguages[extension]
 	default:
 		b.job.Script = &jobspec.Script{Name: name, Interpreter: interpreter}
@@ -143,10 +143,10 @@ func (b *jobBuilder) warnOfIgnoredInterpreter() {
 	if interpreter == nil {
 		return
 	}
-	shell := run.ShellArgv(b.all.str("shell"), "")[0]
+	shell := run.ShellArgv(b.all.Str("shell"), "")[0]
 	isShell := func(word string) bool { return path.Base(word) == path.Base(shell) }
 	if !slices.ContainsFunc(strings.Fields(strings.Join(interpreter, " ")), isShell) {
-		b.warn(b.commandValue().pos, "command", "the #! line of a command has no effect: the job's shell is "+shell,
+		b.warn(b.commandValue().Pos, "command", "the #! line of a command has no effect: the job's shell is "+shell,
 			"name the interpreter in shell, or move the command to a file and name that in script")
 	}
 }
@@ -170,11 +170,11 @@ func editorFault(name string, text []byte) string {
 }
 
 // warnOfSourcedFile warns if a shell script in files has an editorFault. Other files may be data, and are not checked.
-func (b *jobBuilder) warnOfSourcedFile(list *node, f *jobfiles.File) {
+func (b *jobBuilder) warnOfSourcedFile(list *Node, f *jobfiles.File) {
 	if ext := path.Ext(f.Name); ext != ".sh" && ext != ".bash" {
 		return
 	}
 	if fault := editorFault(f.Name, f.Content); fault != "" {
-		b.warn(list.pos, "files", "the shell script "+quote(f.Name)+" "+fault, editorFaultHint)
+		b.warn(list.Pos, "files", "the shell script "+quote(f.Name)+" "+fault, editorFaultHint)
 	}
 }

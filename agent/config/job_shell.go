@@ -16,8 +16,8 @@ import (
 // shellOptions applies the rules of package shelltext to a command line, or a script without a #! line, for the default
 // shell or bash. Other commands run as written.
 func (b *jobBuilder) shellOptions() {
-	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.str("shell")
-	isCrontab := b.own.src != nil && b.own.src.dialect == crontabDialect
+	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.Str("shell")
+	isCrontab := b.own.Src != nil && b.own.Src.Dialect == Crontab
 	hasOtherShell := runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell)
 	if isCrontab || hasOtherShell {
 		return
@@ -53,7 +53,7 @@ func analyzeScript(use scriptUse) (analyzedScript, error) {
 
 // reportAnalysis reports the findings about the shell text that a key holds or names.
 func (b *jobBuilder) reportAnalysis(a shelltext.Analysis, key, syntaxHint string) {
-	at := b.all.get(key).pos
+	at := b.all.Get(key).Pos
 	if a.LosesPipefail {
 		b.warn(at, key, "the "+key+" runs without pipefail, because it cannot be parsed: "+a.Err.Error(), syntaxHint)
 	}
@@ -75,7 +75,7 @@ func (b *jobBuilder) scriptText() {
 	if script == nil {
 		return
 	}
-	isForShell := isUnixShell(b.all.str("shell"))
+	isForShell := isUnixShell(b.all.Str("shell"))
 	if script.Interpreter != nil { // The shell may be an argument, as in "/usr/bin/env bash".
 		isForShell = slices.ContainsFunc(strings.Fields(strings.Join(script.Interpreter, " ")), shelltext.IsShell)
 	}

@@ -21,15 +21,15 @@ func (b *jobBuilder) useWindowsZone() {
 	}
 	b.job.Timezone, b.job.Location = "UTC", time.UTC
 	if elects {
-		b.note(b.all.get("utc").pos, "utc", "this schedule uses UTC: with leader election, the local time zone of Windows cannot be used",
+		b.note(b.all.Get("utc").Pos, "utc", "this schedule uses UTC: with leader election, the local time zone of Windows cannot be used",
 			"set the zone explicitly, such as timezone: Europe/Berlin")
 	}
 }
 
 // noteLinesForCmd notes a command of several lines that runs with cmd.exe, which silently drops all but the first.
-func (b *jobBuilder) noteLinesForCmd(command *node) {
+func (b *jobBuilder) noteLinesForCmd(command *Node) {
 	hasSeveralLines := strings.Contains(strings.TrimRight(b.job.Command.Line, " \t\r\n"), "\n")
 	if hasSeveralLines && !b.disk.portable && run.UsesCmd(b.job.Shell) {
-		b.note(command.pos, "command", "cmd.exe runs only the first line of this command", "join the lines with &&, or move them to a script")
+		b.note(command.Pos, "command", "cmd.exe runs only the first line of this command", "join the lines with &&, or move them to a script")
 	}
 }

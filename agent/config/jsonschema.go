@@ -162,7 +162,7 @@ func (w schemaWriter) list(f *field) jsonObject {
 func (w schemaWriter) variables(f *field) jsonObject {
 	var sources []jsonObject
 	for _, k := range f.elem.keys {
-		if isSecretSource(k.name) {
+		if IsSecretSource(k.name) {
 			sources = append(sources, jsonObject{"required": []string{k.name}})
 		}
 	}

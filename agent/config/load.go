@@ -105,7 +105,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 	l := newLoader(sources)
 	files := l.roots()
 	if l.full {
-		return nil, l.result(pos{})
+		return nil, l.result(Pos{})
 	}
 	cfg := l.assemble(files)
 	return cfg, l.result(l.clusterAt)
@@ -114,7 +114,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), info: &sourceInfo{root: absolute(".")}}))
+		files = append(files, l.files.read(&Source{Name: in.Name, Path: in.Name, Text: []byte(in.Text), Info: &sourceInfo{root: absolute(".")}}))
 	}
 	for _, path := range l.sources.Files {
 		files = append(files, l.files.named(path))
@@ -124,7 +124,7 @@ func (l *loader) roots() (files []*file) {
 	}
 	for _, f := range files[len(l.sources.Inline):] {
 		if f != nil {
-			l.inputs.names = append(l.inputs.names, f.src.name)
+			l.inputs.names = append(l.inputs.names, f.src.Name)
 		}
 	}
 	return files
@@ -138,9 +138,9 @@ type loader struct {
 	jobs      *jobReader
 	cfg       *Config // the result so far
 	inputs    inputFiles
-	clusterAt pos // of the key cluster
+	clusterAt Pos // of the key cluster
 
-	overridden []entry // the host's sections that applied sections replace
+	overridden []Entry // the host's sections that applied sections replace
 }
 
 func newLoader(sources Sources) *loader {
@@ -148,14 +148,14 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}, listed: map[string]bool{}}
 	disk.patternDirs = map[string]bool{}
 	disk.staged = sources.Staged
-	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, trial: sources.Trial, values: map[*node]any{}}
+	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, trial: sources.Trial, values: map[*Node]any{}}
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, starting: sources.Starting,
-		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{}, checkedLimits: map[string]bool{},
-		mailedEntries: map[pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
+		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*Node]bool{}, checkedLimits: map[string]bool{},
+		mailedEntries: map[Pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
-			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
+			byNode: map[*Node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
 	if sources.Previous != nil {
 		host.last = sources.Previous.lookups
@@ -179,9 +179,9 @@ func newLoader(sources Sources) *loader {
 
 // gather returns the jobs and the other top-level keys of all files, those of the applied Bundle last, and the
 // defaults of the file with the crontabs section.
-func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *node) {
-	limits := &node{kind: mapping}
-	all = &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}}
+func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *Node) {
+	limits := &Node{Kind: Mapping}
+	all = &Node{Kind: Mapping, Entries: []Entry{{Key: "limits", Value: limits}}}
 	done := map[*file]bool{}
 	defaults := defaultsUse{used: map[*file]bool{}}
 	var visit func(f *file)
@@ -196,26 +196,26 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 		jobs = append(jobs, f.jobs...)
 		defaults.add(f)
 		for _, e := range f.sections {
-			if e.key == "limits" {
-				l.jobs.limits.add(l.collector, e.value)
-				limits.entries = append(limits.entries, e.value.entries...)
+			if e.Key == "limits" {
+				l.jobs.limits.add(l.collector, e.Value)
+				limits.Entries = append(limits.Entries, e.Value.Entries...)
 				continue
 			}
-			if first := all.find(e.key); first != nil {
+			if first := all.Find(e.Key); first != nil {
 				if overrides(&e, first) {
 					l.overridden = append(l.overridden, *first)
 					*first = e
 					continue
 				}
 				// "cluster init" writes dataDir into a file of its own, and a provisioning script may set it again.
-				if e.key == "dataDir" && samePath(first.value.text, e.value.text) {
+				if e.Key == "dataDir" && samePath(first.Value.Text, e.Value.Text) {
 					continue
 				}
 				l.refuseDuplicate(&e, first)
 				continue
 			}
-			all.entries = append(all.entries, e)
-			if e.key == "crontabs" {
+			all.Entries = append(all.Entries, e)
+			if e.Key == "crontabs" {
 				crontabDefaults = f.defaults
 			}
 		}
@@ -240,24 +240,24 @@ func (l *loader) assemble(roots []*file) *Config {
 	jobs, all, crontabDefaults := l.gather(roots)
 	cfg := l.cfg
 	l.decode(all, fileKeys, "", cfg)
-	cfg.InMemory = all.find("dataDir") != nil && cfg.DataDir == ""
-	if n := all.get("shutdownTimeout"); n != nil {
-		if v, ok := parseSeconds(n.text); ok && !(v > 0) {
-			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "remove the key to wait without a limit")
+	cfg.InMemory = all.Find("dataDir") != nil && cfg.DataDir == ""
+	if n := all.Get("shutdownTimeout"); n != nil {
+		if v, ok := parseSeconds(n.Text); ok && !(v > 0) {
+			l.fail(n.Pos, "shutdownTimeout", Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.Text), "remove the key to wait without a limit")
 		}
 	}
 	cfg.Logging = readLogging(l.decoder, all)
-	cfg.History.readSizes(l.collector, all.get("history"))
-	noteAgeWithoutUnit(l.collector, all.get("history").get("maxAge"))
-	if e := all.find("cluster"); e != nil {
-		l.clusterAt = e.pos
-		cfg.Cluster = readCluster(l.decoder, e.value)
-		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
+	cfg.History.readSizes(l.collector, all.Get("history"))
+	noteAgeWithoutUnit(l.collector, all.Get("history").Get("maxAge"))
+	if e := all.Find("cluster"); e != nil {
+		l.clusterAt = e.Pos
+		cfg.Cluster = readCluster(l.decoder, e.Value)
+		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.Value.Get("onTrouble"))
 	}
-	cfg.Apply = l.apply(all.find("apply"))
-	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
+	cfg.Apply = l.apply(all.Find("apply"))
+	cfg.Telemetry = readTelemetry(l.decoder, all.Get("telemetry"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
-	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, mappingOf(pos{}, slices.Concat(all.entries, l.overridden)...))
+	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, MappingOf(Pos{}, slices.Concat(all.Entries, l.overridden)...))
 	l.jobs.withheldEnv = slices.Compact(slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...))))
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)
@@ -265,13 +265,13 @@ func (l *loader) assemble(roots []*file) *Config {
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
 	l.jobs.read(jobs)
-	cfg.Web = readWeb(l.decoder, all.get("web"), l.sources.DefaultSocket, l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
+	cfg.Web = readWeb(l.decoder, all.Get("web"), l.sources.DefaultSocket, l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	if cfg.Cluster != nil && cfg.Cluster.Kubernetes != nil {
 		l.leaseRoom()
 	}
 	l.checkDataDir(all)
-	l.checkLogFile(all.get("logging"))
-	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
+	l.checkLogFile(all.Get("logging"))
+	if e := all.Find("crontabs"); e != nil && e.Value.Kind == Mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts(all))...)
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem.IsConfigured())
 	}

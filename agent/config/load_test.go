@@ -361,8 +361,8 @@ func TestDefaultsStayInTheirFile(t *testing.T) {
 
 func TestSecretBlocksReplaceEachOther(t *testing.T) {
 	d := merged(
-		&node{kind: mapping, entries: []entry{{"value", pos{}, &node{text: "inherited"}}}},
-		&node{kind: mapping, entries: []entry{{"fromEnvVar", pos{}, &node{text: "OWN"}}}},
+		&Node{Kind: Mapping, Entries: []Entry{{"value", Pos{}, &Node{Text: "inherited"}}}},
+		&Node{Kind: Mapping, Entries: []Entry{{"fromEnvVar", Pos{}, &Node{Text: "OWN"}}}},
 		secret("password"))
 	if got := secretOf(d); got != (Secret{FromEnvVar: "OWN"}) {
 		t.Errorf("got %#v", got)

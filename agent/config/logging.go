@@ -3,32 +3,32 @@ package config
 import "strings"
 
 // readLogging reads logLevel, logFormat and the logging section, which may be a Python dictConfig.
-func readLogging(d *decoder, top *node) Logging {
+func readLogging(d *decoder, top *Node) Logging {
 	out := Logging{Stream: "stderr"}
-	s := top.get("logging")
+	s := top.Get("logging")
 	d.decode(top, fileKeys, "", &out)
 	for _, short := range []string{"logLevel", "logFormat"} {
 		key := strings.ToLower(strings.TrimPrefix(short, "log"))
-		if n, own := top.get(short), s.get(key); n.is(scalar) && own != nil {
-			d.fail(own.pos, "logging."+key, "logging."+key+" and "+spell(n, short)+" are both set, the other one is in "+fileLine(n.pos), "keep one of the two")
+		if n, own := top.Get(short), s.Get(key); n.Is(Scalar) && own != nil {
+			d.fail(own.Pos, "logging."+key, "logging."+key+" and "+Spell(n, short)+" are both set, the other one is in "+fileLine(n.Pos), "keep one of the two")
 		}
 	}
-	if v := s.get("version"); v != nil {
-		out.dictConfig(d, s, v, top.get("logLevel") != nil)
+	if v := s.Get("version"); v != nil {
+		out.dictConfig(d, s, v, top.Get("logLevel") != nil)
 		return out
 	}
 	for _, key := range []string{"incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"} {
-		if n := s.get(key); n != nil {
-			d.warn(n.pos, "logging."+key, "logging."+key+" is part of a Python logging configuration and has no effect without version: 1", "use level, format, file and rotation")
+		if n := s.Get(key); n != nil {
+			d.warn(n.Pos, "logging."+key, "logging."+key+" is part of a Python logging configuration and has no effect without version: 1", "use level, format, file and rotation")
 		}
 	}
 	d.overlay(s, loggingKeys, "logging.", &out)
-	if n := s.get("stream"); n != nil && out.File != "" {
-		d.warn(n.pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
+	if n := s.Get("stream"); n != nil && out.File != "" {
+		d.warn(n.Pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
 	}
-	if n := s.get("rotation"); n.is(mapping) {
+	if n := s.Get("rotation"); n.Is(Mapping) {
 		if out.File == "" {
-			d.warn(n.pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
+			d.warn(n.Pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
 		}
 		rotation := struct{ MaxSizeMB, MaxFiles int }{MaxFiles: 5}
 		d.overlay(n, loggingKeys.key("rotation"), "logging.rotation.", &rotation)
@@ -43,80 +43,80 @@ var pythonLevels = map[string]string{
 }
 
 // dictConfig applies the level and handlers of the root and yacron2 loggers, and warns about the rest.
-func (out *Logging) dictConfig(d *decoder, s, version *node, levelSet bool) {
+func (out *Logging) dictConfig(d *decoder, s, version *Node, levelSet bool) {
 	const key = "logging"
-	if version.text != "1" {
-		d.fail(version.pos, key+".version", "logging.version must be 1, not "+quote(version.text), "")
+	if version.Text != "1" {
+		d.fail(version.Pos, key+".version", "logging.version must be 1, not "+quote(version.Text), "")
 	}
 	for _, own := range []string{"level", "format", "file", "stream", "rotation"} {
-		if n := s.get(own); n != nil {
-			d.warn(n.pos, key+"."+own, key+"."+own+" has no effect with version: 1", "remove version and the keys of the Python configuration")
+		if n := s.Get(own); n != nil {
+			d.warn(n.Pos, key+"."+own, key+"."+own+" has no effect with version: 1", "remove version and the keys of the Python configuration")
 		}
 	}
 	used := map[string]bool{}
-	loggers := s.get("loggers")
-	for _, logger := range []*node{s.get("root"), loggers.get("yacron2")} {
-		if n := logger.get("level"); n != nil && !levelSet {
-			if level := pythonLevels[strings.ToUpper(n.text)]; level != "" {
+	loggers := s.Get("loggers")
+	for _, logger := range []*Node{s.Get("root"), loggers.Get("yacron2")} {
+		if n := logger.Get("level"); n != nil && !levelSet {
+			if level := pythonLevels[strings.ToUpper(n.Text)]; level != "" {
 				out.Level = level
 			} else {
-				d.warn(n.pos, key, "unknown level "+quote(n.text)+" is ignored", "")
+				d.warn(n.Pos, key, "unknown level "+quote(n.Text)+" is ignored", "")
 			}
 		}
-		for _, item := range logger.get("handlers").elements() {
-			used[item.text] = true
-			if s.get("handlers").get(item.text) == nil {
-				d.warn(item.pos, key, "unknown handler "+quote(item.text), "")
+		for _, item := range logger.Get("handlers").Elements() {
+			used[item.Text] = true
+			if s.Get("handlers").Get(item.Text) == nil {
+				d.warn(item.Pos, key, "unknown handler "+quote(item.Text), "")
 			}
 		}
 	}
 	taken := ""
-	for _, e := range s.get("handlers").members() {
+	for _, e := range s.Get("handlers").Members() {
 		switch {
-		case !used[e.key]:
-			d.warn(e.pos, key+".handlers."+e.key, "the handler "+quote(e.key)+" is not used by the logger root or yacron2", "")
+		case !used[e.Key]:
+			d.warn(e.Pos, key+".handlers."+e.Key, "the handler "+quote(e.Key)+" is not used by the logger root or yacron2", "")
 		case taken != "":
-			d.warn(e.pos, key+".handlers."+e.key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.key)+" is not", "")
+			d.warn(e.Pos, key+".handlers."+e.Key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.Key)+" is not", "")
 		case out.handler(d, e):
-			taken = e.key
+			taken = e.Key
 		}
 	}
 	for _, rest := range []string{"formatters", "filters"} {
-		if n := s.get(rest); n != nil {
-			d.warn(n.pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
+		if n := s.Get(rest); n != nil {
+			d.warn(n.Pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
 		}
 	}
-	for _, e := range loggers.members() {
-		if e.key != "yacron2" {
-			d.warn(e.pos, key+".loggers."+e.key, "the logger "+quote(e.key)+" is not supported", "")
+	for _, e := range loggers.Members() {
+		if e.Key != "yacron2" {
+			d.warn(e.Pos, key+".loggers."+e.Key, "the logger "+quote(e.Key)+" is not supported", "")
 		}
 	}
-	d.warn(version.pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
+	d.warn(version.Pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
 }
 
 // handler applies one handler of a dictConfig and reports whether it is supported.
-func (out *Logging) handler(d *decoder, e entry) bool {
-	h := e.value
-	class := h.str("class")
+func (out *Logging) handler(d *decoder, e Entry) bool {
+	h := e.Value
+	class := h.Str("class")
 	switch class {
 	case "logging.StreamHandler":
-		if strings.HasSuffix(h.str("stream"), "stdout") {
+		if strings.HasSuffix(h.Str("stream"), "stdout") {
 			out.Stream = "stdout"
 		}
 	case "logging.FileHandler", "logging.handlers.RotatingFileHandler", "logging.handlers.WatchedFileHandler":
-		out.File = h.str("filename")
+		out.File = h.Str("filename")
 		if out.File == "" {
-			d.warn(e.pos, "logging.handlers."+e.key, "the handler "+quote(e.key)+" has no filename", "")
+			d.warn(e.Pos, "logging.handlers."+e.Key, "the handler "+quote(e.Key)+" has no filename", "")
 			return false
 		}
-		if v, ok := intOf(h.get("maxBytes")); ok && v > 0 {
+		if v, ok := intOf(h.Get("maxBytes")); ok && v > 0 {
 			out.MaxSize, out.MaxFiles = int64(v), 1
-			if n, ok := intOf(h.get("backupCount")); ok && n > 0 {
+			if n, ok := intOf(h.Get("backupCount")); ok && n > 0 {
 				out.MaxFiles = n
 			}
 		}
 	default:
-		d.warn(e.pos, "logging.handlers."+e.key, "the handler class "+quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
+		d.warn(e.Pos, "logging.handlers."+e.Key, "the handler class "+quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
 		return false
 	}
 	return true

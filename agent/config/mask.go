@@ -31,7 +31,7 @@ func (f *field) showsNames() bool { return f != nil && !f.secret() }
 
 // child returns the field of a key or an HCL block below f, or below an element if f is a list. It returns nil if the
 // schema has no such key. f may be nil.
-func (f *field) child(name string, d dialect) *field {
+func (f *field) child(name string, d Dialect) *field {
 	switch {
 	case f == nil, f.kind == anyKind:
 		return f
@@ -50,7 +50,7 @@ func (f *field) child(name string, d dialect) *field {
 	}
 	for _, k := range f.compound().writable() {
 		matchesInHCL := k.hclName == name || (k.block != "" && k.block == name)
-		if k.name == name || (d == hclDialect && matchesInHCL) {
+		if k.name == name || (d == HCL && matchesInHCL) {
 			return k
 		}
 	}
@@ -63,7 +63,7 @@ var dagOrTaskKeys = object("", slices.Concat(dagKeys.keys, taskKeys.keys, jobKey
 // schemaNames returns the names of all keys of the schema, in YAML and HCL. These names may be quoted anywhere.
 var schemaNames = sync.OnceValue(func() map[string]bool {
 	names := map[string]bool{}
-	fileKeys.visit(yamlDialect, "", func(_ string, k *field) { names[k.name], names[k.hclName] = true, true })
+	fileKeys.visit(YAML, "", func(_ string, k *field) { names[k.name], names[k.hclName] = true, true })
 	return names
 })
 
@@ -90,10 +90,10 @@ func credentialAt(value string) int {
 type span struct{ from, to int }
 
 // hiddenFrom returns the hidden parts of a YAML or HCL file that end after an offset.
-func hiddenFrom(src *source, offset int) []span {
+func hiddenFrom(src *Source, offset int) []span {
 	s := infoOf(src)
 	if !s.scanned {
-		s.hidden = hiddenSpans(string(src.text), src.dialect)
+		s.hidden = hiddenSpans(string(src.Text), src.Dialect)
 		s.scanned = true
 	}
 	first := sort.Search(len(s.hidden), func(i int) bool { return s.hidden[i].to > offset })
@@ -101,16 +101,16 @@ func hiddenFrom(src *source, offset int) []span {
 }
 
 // hides reports whether any text between two offsets of a YAML or HCL file may be a secret.
-func hides(s *source, from, to int) bool {
+func hides(s *Source, from, to int) bool {
 	spans := hiddenFrom(s, from)
 	return len(spans) > 0 && spans[0].from < to
 }
 
 // maskedLine returns a line in which possible secrets are replaced, and the new index of the character at caret.
-func maskedLine(s *source, line, caret int) ([]rune, int) {
-	text := s.line(line)
+func maskedLine(s *Source, line, caret int) ([]rune, int) {
+	text := s.Line(line)
 	var spans []span
-	if s.dialect == crontabDialect {
+	if s.Dialect == Crontab {
 		if short := shownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
 			text = short
 			caret = min(caret, utf8.RuneCountInString(short)-1)
@@ -120,7 +120,7 @@ func maskedLine(s *source, line, caret int) ([]rune, int) {
 		}
 		return maskSpans(text, spans, caret)
 	}
-	start := s.lineStart(line)
+	start := s.LineStart(line)
 	for _, hidden := range hiddenFrom(s, start) {
 		if hidden.from >= start+len(text) {
 			break

@@ -13,7 +13,7 @@ import (
 // the structure of a file, the following keys are unknown to it, so it hides their values.
 type maskScanner struct {
 	text    string
-	dialect dialect
+	dialect Dialect
 
 	at                 int // the offset of the next token
 	lineStart, lineEnd int
@@ -39,10 +39,10 @@ var (
 )
 
 // hiddenSpans returns the parts of a YAML or HCL file that may be secret.
-func hiddenSpans(text string, d dialect) []span {
+func hiddenSpans(text string, d Dialect) []span {
 	s := &maskScanner{text: text, dialect: d, lineEnd: -1, levels: []nesting{{field: fileKeys, column: -1}}}
 	for s.nextLine() {
-		if d == hclDialect {
+		if d == HCL {
 			s.endEntry()
 		}
 		for s.skipSpace(); s.at < s.lineEnd; s.skipSpace() {
@@ -75,7 +75,7 @@ func (s *maskScanner) pop()          { s.levels = s.levels[:len(s.levels)-1] }
 func (s *maskScanner) skipSpace()    { s.at = s.lineEnd - len(strings.TrimLeft(s.rest(), " \t")) }
 
 // indented reports whether indentation determines the structure here, as in YAML outside of brackets.
-func (s *maskScanner) indented() bool { return s.dialect == yamlDialect && s.brackets == 0 }
+func (s *maskScanner) indented() bool { return s.dialect == YAML && s.brackets == 0 }
 
 // hide advances to an offset, and hides the skipped text.
 func (s *maskScanner) hide(to int) {
@@ -103,7 +103,7 @@ func (s *maskScanner) endEntry() {
 // token reads one comment, punctuation mark, key or value.
 func (s *maskScanner) token() {
 	rest := s.rest()
-	isComment := rest[0] == '#' || (s.dialect == hclDialect && strings.HasPrefix(rest, "//"))
+	isComment := rest[0] == '#' || (s.dialect == HCL && strings.HasPrefix(rest, "//"))
 	if isComment {
 		s.at = s.lineEnd - len(strings.TrimLeft(rest, "#/ "))
 		s.hide(s.lineEnd)
@@ -137,7 +137,7 @@ func (s *maskScanner) token() {
 	case c == ',' && s.brackets > 0:
 		s.endEntry()
 		s.at++
-	case c == '&' && s.dialect == yamlDialect: // an anchor, or a password that begins like one
+	case c == '&' && s.dialect == YAML: // an anchor, or a password that begins like one
 		s.pass(s.at+indexOrEnd(rest, " \t"), s.top().field.showsNames())
 	case !s.key():
 		s.value()
@@ -164,7 +164,7 @@ func (s *maskScanner) valueField() *field {
 // of a mapping are the names of the variables. The same holds for jobs.
 func (s *maskScanner) listField() *field {
 	f := s.valueField()
-	if f != nil && (f.keyed || f.pairs && s.dialect == yamlDialect) {
+	if f != nil && (f.keyed || f.pairs && s.dialect == YAML) {
 		return f.elem
 	}
 	return f
@@ -197,7 +197,7 @@ func (s *maskScanner) key() bool {
 		return false
 	}
 
-	inHCL := s.dialect == hclDialect
+	inHCL := s.dialect == HCL
 	opensBodyOrLabel := after[0] == '{' || after[0] == '"'
 	block := inHCL && !quoted && opensBodyOrLabel
 	spaceFollows := len(after) == 1 || after[1] == ' ' || after[1] == '\t'
@@ -245,7 +245,7 @@ func (s *maskScanner) value() {
 		return
 	}
 	s.endValue()
-	switch inHCL := s.dialect == hclDialect; {
+	switch inHCL := s.dialect == HCL; {
 	case length > 0:
 		s.scalar(length, shown)
 		if indexOrEnd(s.rest(), " \t,}]") > 0 { // A quote is missing or extra, so the rest of the line cannot be read.

@@ -23,16 +23,16 @@ const (
 )
 
 // estimateJobs returns roughly how many jobs are written in a file that has not been parsed yet.
-func estimateJobs(src *source) int {
-	if src.dialect == crontabDialect {
-		return bytes.Count(src.text, []byte("\n"))
+func estimateJobs(src *Source) int {
+	if src.Dialect == Crontab {
+		return bytes.Count(src.Text, []byte("\n"))
 	}
-	return bytes.Count(src.text, []byte("schedule"))
+	return bytes.Count(src.Text, []byte("schedule"))
 }
 
 // checkMemory rejects a file if a number of jobs need more memory than this process can get. Without
 // that, the kernel or the Go runtime would end the process, without a message for users.
-func checkMemory(out *collector, src *source, jobs int, perJob int64) {
+func checkMemory(out *collector, src *Source, jobs int, perJob int64) {
 	if jobs <= minCheckedJobs {
 		return
 	}

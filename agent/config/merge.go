@@ -7,39 +7,39 @@ import (
 
 // merged overlays own on inherited. Mappings other than secrets are merged by key and variables by
 // name; all other values are replaced. It modifies neither and shares unchanged nodes.
-func merged(inherited, own *node, f *field) *node { return mergedIn(nil, inherited, own, f) }
+func merged(inherited, own *Node, f *field) *Node { return mergedIn(nil, inherited, own, f) }
 
 // mergedIn is merged. It stores the entries of a merged mapping in the empty buffer, if they fit.
-func mergedIn(buffer []entry, inherited, own *node, f *field) *node {
+func mergedIn(buffer []Entry, inherited, own *Node, f *field) *Node {
 	switch {
-	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
+	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.Kind != own.Kind:
 		return cmp.Or(own, inherited)
-	case f.pairs && own.kind == list:
-		all := slices.Concat(inherited.items, own.items)
-		inheritPath(all[:len(inherited.items)], all[len(inherited.items):])
-		items := lastByKey(all, func(item *node) string { return item.str("key") })
-		return &node{kind: list, pos: own.pos, items: items}
-	case len(inherited.entries) == 0:
+	case f.pairs && own.Kind == List:
+		all := slices.Concat(inherited.Items, own.Items)
+		inheritPath(all[:len(inherited.Items)], all[len(inherited.Items):])
+		items := LastByKey(all, func(item *Node) string { return item.Str("key") })
+		return &Node{Kind: List, Pos: own.Pos, Items: items}
+	case len(inherited.Entries) == 0:
 		return own
-	case len(own.entries) == 0:
+	case len(own.Entries) == 0:
 		return inherited
 	case f.kind == freeMapKind:
-		return mappingOf(own.pos, lastEntries(inherited.entries, own.entries)...)
+		return MappingOf(own.Pos, LastEntries(inherited.Entries, own.Entries)...)
 	}
-	entries := append(slices.Grow(buffer, len(inherited.entries)+len(own.entries)), inherited.entries...)
-	for _, e := range own.entries {
-		if i := slices.IndexFunc(inherited.entries, func(old entry) bool { return old.key == e.key }); i >= 0 {
-			entries[i] = entry{e.key, e.pos, merged(entries[i].value, e.value, f.key(e.key))}
+	entries := append(slices.Grow(buffer, len(inherited.Entries)+len(own.Entries)), inherited.Entries...)
+	for _, e := range own.Entries {
+		if i := slices.IndexFunc(inherited.Entries, func(old Entry) bool { return old.Key == e.Key }); i >= 0 {
+			entries[i] = Entry{e.Key, e.Pos, merged(entries[i].Value, e.Value, f.key(e.Key))}
 		} else {
 			entries = append(entries, e)
 		}
 	}
-	return mappingOf(own.pos, entries...)
+	return MappingOf(own.Pos, entries...)
 }
 
 // mergedDefaults merges one or more layers of defaults; later ones win. It merges halves, so that
 // a variable is not copied once for each later layer.
-func mergedDefaults(layers []*node) *node {
+func mergedDefaults(layers []*Node) *Node {
 	half := len(layers) / 2
 	if half == 0 {
 		return layers[0]

@@ -75,14 +75,14 @@ var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "norm
 
 // convertPriority returns a job or defaults with priority written as nice. An unknown priority, or
 // one beside nice, stays and is reported by the checks.
-func convertPriority(job *node) *node {
-	nice, known := niceOfPriority[job.str("priority")]
-	if !known || job.get("nice") != nil {
+func convertPriority(job *Node) *Node {
+	nice, known := niceOfPriority[job.Str("priority")]
+	if !known || job.Get("nice") != nil {
 		return job
 	}
-	out := job.clone() // anchors may share the node
-	e := out.find("priority")
-	*e = textEntry("nice", e.value.pos, nice)
+	out := job.Clone() // anchors may share the node
+	e := out.Find("priority")
+	*e = TextEntry("nice", e.Value.Pos, nice)
 	return out
 }
 
@@ -91,50 +91,50 @@ var stateKeys = object("state", text("path").need())
 
 // convertTokens returns a web section whose authTokens are written as tokens. What has another
 // form than that of authTokens stays as it is, and is reported by the checks.
-func convertTokens(web *node) *node {
-	theirs := web.get("authTokens")
-	if !theirs.is(list) || web.get("tokens") != nil {
+func convertTokens(web *Node) *Node {
+	theirs := web.Get("authTokens")
+	if !theirs.Is(List) || web.Get("tokens") != nil {
 		return web
 	}
-	out := web.clone() // anchors may share the node
-	tokens := &node{kind: list, pos: theirs.pos}
+	out := web.Clone() // anchors may share the node
+	tokens := &Node{Kind: List, Pos: theirs.Pos}
 	labels := map[string]bool{}
-	for i, item := range theirs.items {
-		tokens.items = append(tokens.items, convertToken(item, i, labels))
+	for i, item := range theirs.Items {
+		tokens.Items = append(tokens.Items, convertToken(item, i, labels))
 	}
-	e := out.find("authTokens")
-	e.key, e.value = "tokens", tokens
+	e := out.Find("authTokens")
+	e.Key, e.Value = "tokens", tokens
 	return out
 }
 
-func convertToken(theirs *node, index int, labels map[string]bool) *node {
-	if theirs.kind != mapping {
+func convertToken(theirs *Node, index int, labels map[string]bool) *Node {
+	if theirs.Kind != Mapping {
 		return theirs
 	}
-	own := mappingOf(theirs.pos)
+	own := MappingOf(theirs.Pos)
 	name := "authTokens[" + strconv.Itoa(index) + "]"
-	for _, e := range theirs.entries {
+	for _, e := range theirs.Entries {
 		switch {
-		case e.key == "label" && e.value.kind == scalar:
-			if !labels[e.value.text] { // cronstable allows duplicate labels
-				name = e.value.text
+		case e.Key == "label" && e.Value.Kind == Scalar:
+			if !labels[e.Value.Text] { // cronstable allows duplicate labels
+				name = e.Value.Text
 			}
-		case e.key == "scopes" && convertScope(e.value) != "":
-			own.entries = append(own.entries, textEntry("scope", e.value.pos, string(convertScope(e.value))))
+		case e.Key == "scopes" && convertScope(e.Value) != "":
+			own.Entries = append(own.Entries, TextEntry("scope", e.Value.Pos, string(convertScope(e.Value))))
 		default:
-			own.entries = append(own.entries, e)
+			own.Entries = append(own.Entries, e)
 		}
 	}
 	labels[name] = true
-	own.entries = append(own.entries, textEntry("name", theirs.pos, name))
+	own.Entries = append(own.Entries, TextEntry("name", theirs.Pos, name))
 	return own
 }
 
 // convertScope converts a list of cronstable scopes. It returns "" if the list is invalid.
-func convertScope(theirs *node) Scope {
+func convertScope(theirs *Node) Scope {
 	highest := 0
-	for _, item := range theirs.items {
-		i := slices.Index([]string{"view", "approve", "control"}, item.text)
+	for _, item := range theirs.Items {
+		i := slices.Index([]string{"view", "approve", "control"}, item.Text)
 		if i < 0 {
 			return ""
 		}

@@ -38,7 +38,7 @@ func (b *Bundle) firstSettingAfter(release string) string {
 }
 
 // noteSetting records that a file uses a key or a form which has appeared in the release since. since may be "".
-func (c *collector) noteSetting(name string, at pos, since string) {
+func (c *collector) noteSetting(name string, at Pos, since string) {
 	if c.newSetting == "" && version.Before(c.olderRelease, since) {
 		c.newSetting = name + " (" + fileLine(at) + ")"
 	}

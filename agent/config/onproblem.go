@@ -25,29 +25,29 @@ func (p *OnProblem) IsConfigured() bool { return p != nil && !p.IsDefault }
 
 // readAlerts reads onProblem and heartbeat, or sets the default of onProblem. Workers have no default, and do not use
 // applied sections, because the voters cover their hosts. The role has been read.
-func (l *loader) readAlerts(all *node) {
+func (l *loader) readAlerts(all *Node) {
 	cfg := l.cfg
 	cfg.HasSendmail = l.host.HasSendmail()
 	isWorker := cfg.Role.Worker || cfg.Confined
 	cfg.Alerts = l.describeAlerts(all)
 	if isWorker {
-		all.entries = slices.DeleteFunc(all.entries, func(e entry) bool { return slices.Contains(alertKeys, e.key) && isApplied(&e) })
+		all.Entries = slices.DeleteFunc(all.Entries, func(e Entry) bool { return slices.Contains(alertKeys, e.Key) && isApplied(&e) })
 	}
 	l.readAlertSections(all)
 	if !isWorker {
 		l.readAlertSecrets(all)
 	}
-	if all.get("onProblem") == nil && cfg.HasSendmail && !isWorker {
+	if all.Get("onProblem") == nil && cfg.HasSendmail && !isWorker {
 		cfg.OnProblem = &OnProblem{Hooks: &report.Hooks{AccountMail: true}, Fold: true, IsDefault: true}
 	}
 	l.warnOfClusterReports(all)
 }
 
 // readAlertSections reads the sections onProblem and heartbeat that are among the top-level keys.
-func (l *loader) readAlertSections(all *node) {
+func (l *loader) readAlertSections(all *Node) {
 	cfg := l.cfg
-	if e := all.find("onProblem"); e != nil {
-		cfg.OnProblem = readOnProblem(l.decoder, e.value)
+	if e := all.Find("onProblem"); e != nil {
+		cfg.OnProblem = readOnProblem(l.decoder, e.Value)
 		cfg.AlertsOff = cfg.OnProblem == nil
 	}
 	cfg.Heartbeat = readHeartbeat(l.decoder, all)
@@ -76,45 +76,45 @@ type Heartbeat struct {
 }
 
 // readHeartbeat reads the section. It returns nil if there is no URL.
-func readHeartbeat(d *decoder, all *node) *Heartbeat {
-	return receiver(d, all, fileKeys, "heartbeat", func(_ string, n *node, h *Heartbeat) {
+func readHeartbeat(d *decoder, all *Node) *Heartbeat {
+	return receiver(d, all, fileKeys, "heartbeat", func(_ string, n *Node, h *Heartbeat) {
 		h.RequireReceiver = h.RequireDelivery
-		h.RequireDelivery = h.RequireDelivery || n.get("requireDelivery") == nil
+		h.RequireDelivery = h.RequireDelivery || n.Get("requireDelivery") == nil
 	})
 }
 
 const addReceiverHint = "set notify to a URL, or to receivers such as slack or mail"
 
 // readOnProblem reads the section. It returns nil if there are no receivers.
-func readOnProblem(d *decoder, section *node) *OnProblem {
-	if !section.is(mapping) {
+func readOnProblem(d *decoder, section *Node) *OnProblem {
+	if !section.Is(Mapping) {
 		return nil
 	}
 	p := decoded[OnProblem](d, section, fileKeys.key("onProblem"), "onProblem.")
 	p.Hooks = d.hooks("onProblem", section)
-	p.Routes = readRoutes(d, section.get("routes"))
+	p.Routes = readRoutes(d, section.Get("routes"))
 	switch {
 	case p.Hooks != nil:
 		return p
-	case len(section.entries) == 0: // the default mail is turned off on purpose
+	case len(section.Entries) == 0: // the default mail is turned off on purpose
 	case d.ErrorCount() > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
-		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".notify",
+		d.fail(section.Pos, "onProblem.report", "routes require a receiver in "+Spell(section, "onProblem")+".notify",
 			"add a receiver there for the problems of hosts and of jobs that match no route")
 	default:
-		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
+		d.warn(section.Pos, "onProblem", Spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
 	}
 	return nil
 }
 
 // noteCrontabDefaults says that the defaults in the file with the crontabs section do not apply to its entries. Only
 // their mail server is used for those. With onProblem, the entries need no hooks.
-func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
-	notMail := func(receiver entry) bool { return receiver.key != "mail" && receiver.key != "group" }
-	var unused []entry
-	for _, e := range defaults.members() {
-		receivers := e.value.get("report")
-		if receivers == nil || !hasOnProblem && slices.ContainsFunc(receivers.members(), notMail) {
+func noteCrontabDefaults(c *collector, defaults *Node, hasOnProblem bool) {
+	notMail := func(receiver Entry) bool { return receiver.Key != "mail" && receiver.Key != "group" }
+	var unused []Entry
+	for _, e := range defaults.Members() {
+		receivers := e.Value.Get("report")
+		if receivers == nil || !hasOnProblem && slices.ContainsFunc(receivers.Members(), notMail) {
 			unused = append(unused, e)
 		}
 	}
@@ -125,15 +125,15 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 	if !hasOnProblem {
 		hint = "to be notified of problems with any job or crontab entry, set notify at the top level"
 	}
-	keys := lists.Map(unused, func(e entry) string { return spell(e.value, e.key) })
-	c.note(unused[0].pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
+	keys := lists.Map(unused, func(e Entry) string { return Spell(e.Value, e.Key) })
+	c.note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
 }
 
 // warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.
-func (l *loader) warnOfClusterReports(all *node) {
+func (l *loader) warnOfClusterReports(all *Node) {
 	for _, key := range alertKeys {
-		if e := all.find(key); e != nil && l.cfg.Confined {
-			l.warn(e.pos, key, "a confined worker does not send "+spell(e.value, key), "set this key on the voters, which also cover this host")
+		if e := all.Find(key); e != nil && l.cfg.Confined {
+			l.warn(e.Pos, key, "a confined worker does not send "+Spell(e.Value, key), "set this key on the voters, which also cover this host")
 		}
 	}
 }

@@ -2,38 +2,38 @@ package config
 
 import "slices"
 
-// pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
+// PairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
 // of env or file, or an object with the source of a value, gives the keys beside key.
-func pairsOf(n *node) *node {
-	out := &node{kind: list, pos: n.pos}
-	for _, e := range n.entries {
-		item := mappingOf(e.pos, textEntry("key", e.pos, e.key))
-		hasSource := slices.ContainsFunc(e.value.entries, isSourceEntry)
-		if hasSource && e.value.get("key") == nil {
-			item.entries = append(item.entries, e.value.entries...)
+func PairsOf(n *Node) *Node {
+	out := &Node{Kind: List, Pos: n.Pos}
+	for _, e := range n.Entries {
+		item := MappingOf(e.Pos, TextEntry("key", e.Pos, e.Key))
+		hasSource := slices.ContainsFunc(e.Value.Entries, IsSourceEntry)
+		if hasSource && e.Value.Get("key") == nil {
+			item.Entries = append(item.Entries, e.Value.Entries...)
 		} else {
-			item.set(entry{"value", e.value.pos, e.value})
+			item.Set(Entry{"value", e.Value.Pos, e.Value})
 		}
-		out.items = append(out.items, item)
+		out.Items = append(out.Items, item)
 	}
 	return out
 }
 
-// isSecretSource reports whether a key gives a secret or a variable its value.
-func isSecretSource(key string) bool {
+// IsSecretSource reports whether a key gives a secret or a variable its value.
+func IsSecretSource(key string) bool {
 	return key == "value" || key == "fromFile" || key == "fromEnvVar"
 }
 
-// isSourceEntry reports whether an entry gives a secret or a variable its value.
-func isSourceEntry(e entry) bool { return isSecretSource(e.key) }
+// IsSourceEntry reports whether an entry gives a secret or a variable its value.
+func IsSourceEntry(e Entry) bool { return IsSecretSource(e.Key) }
 
-// lastEntries concatenates lists of entries and applies lastByKey.
-func lastEntries(all ...[]entry) []entry {
-	return lastByKey(slices.Concat(all...), func(e entry) string { return e.key })
+// LastEntries concatenates lists of entries and applies lastByKey.
+func LastEntries(all ...[]Entry) []Entry {
+	return LastByKey(slices.Concat(all...), func(e Entry) string { return e.Key })
 }
 
-// lastByKey removes duplicates in place. Each key keeps its first position and its last item.
-func lastByKey[T any](items []T, key func(T) string) []T {
+// LastByKey removes duplicates in place. Each key keeps its first position and its last item.
+func LastByKey[T any](items []T, key func(T) string) []T {
 	out, at := items[:0], make(map[string]int, len(items))
 	for _, item := range items {
 		if i, ok := at[key(item)]; ok {

@@ -11,7 +11,7 @@ const maxVariable = 128 << 10
 
 // parameters reads the variables that a user or an earlier job can set.
 func (b *jobBuilder) parameters() {
-	items := b.all.get("parameters").elements()
+	items := b.all.Get("parameters").Elements()
 	if len(items) == 0 {
 		return
 	}
@@ -21,47 +21,47 @@ func (b *jobBuilder) parameters() {
 	}
 	known := map[string]bool{}
 	for _, item := range items {
-		name := item.get("name")
-		if !name.is(scalar) {
+		name := item.Get("name")
+		if !name.Is(Scalar) {
 			continue // reported by the checker
 		}
-		p := jobspec.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
+		p := jobspec.Parameter{Name: name.Text, Default: item.Str("default"), Description: item.Str("description"), Secrecy: secrecy[name.Text]}
 		switch {
 		case !jobspec.IsVariableName(p.Name):
-			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
+			b.fail(name.Pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
 			continue
 		case known[p.Name]:
-			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
+			b.fail(name.Pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
 			continue
 		}
-		p.Values = append(p.Values, texts(item.get("values").elements())...)
-		if v := item.get("pattern"); v.is(scalar) {
+		p.Values = append(p.Values, texts(item.Get("values").Elements())...)
+		if v := item.Get("pattern"); v.Is(Scalar) {
 			var err error
-			if p.Pattern, err = jobspec.WholeMatch(v.text); err != nil {
-				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")
+			if p.Pattern, err = jobspec.WholeMatch(v.Text); err != nil {
+				b.fail(v.Pos, "parameters.pattern", quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
 		}
-		if v := item.get("from"); v.is(scalar) {
-			p.From = v.text
+		if v := item.Get("from"); v.Is(Scalar) {
+			p.From = v.Text
 			b.rememberSource(p.Name, v)
 		}
-		if v := item.get("required"); v.is(scalar) {
+		if v := item.Get("required"); v.Is(Scalar) {
 			b.requiredParameter(&p, v)
 		}
-		if v := item.get("default"); v != nil {
+		if v := item.Get("default"); v != nil {
 			p.EmptyDefault = p.Default == ""
 			if err := p.Check(p.Default); err != nil {
-				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
+				b.fail(v.Pos, "parameters.default", "invalid default: "+err.Error(), "")
 			}
 			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
-				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
+				b.warn(v.Pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
 			}
 		} else {
-			b.noteInvalidEmptyValue(&p, name.pos)
+			b.noteInvalidEmptyValue(&p, name.Pos)
 		}
 		if slices.Contains(jobspec.AgentVariables, p.Name) {
-			b.note(name.pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
+			b.note(name.Pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
 				"rename the parameter")
 		}
 		b.job.Parameters = append(b.job.Parameters, p)
@@ -75,7 +75,7 @@ func (b *jobBuilder) parameters() {
 }
 
 // noteInvalidEmptyValue notes a parameter without a default if a run can get an empty value that the parameter forbids.
-func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at pos) {
+func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at Pos) {
 	err := p.Check("")
 	if err == nil || p.NeedsValue() || !b.startsByItself() {
 		return
@@ -91,23 +91,23 @@ func (b *jobBuilder) startsByItself() bool {
 }
 
 // rememberSource keeps the key "from" of a parameter for checkSources.
-func (b *jobBuilder) rememberSource(parameter string, n *node) {
-	if n.blank() {
-		b.fail(n.pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
+func (b *jobBuilder) rememberSource(parameter string, n *Node) {
+	if n.Blank() {
+		b.fail(n.Pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
 	}
 	if b.rawJob.sources == nil {
-		b.rawJob.sources = make(map[string]*node)
+		b.rawJob.sources = make(map[string]*Node)
 	}
 	b.rawJob.sources[parameter] = n
 }
 
 // requiredParameter checks that a user or an earlier job can supply a required parameter.
-func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *node) {
+func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *Node) {
 	boolOf(n, &p.Required)
 	j := b.job
 	isManual := !j.IsStep() && (j.Schedule == nil || j.Schedule.Manual() || j.ScheduleText == manualOnly)
 	if p.Required && p.From == "" && !isManual {
-		b.fail(n.pos, "parameters.required", p.Name+" is required, but the job starts without a user who could set it",
+		b.fail(n.Pos, "parameters.required", p.Name+" is required, but the job starts without a user who could set it",
 			"write schedule: manual, add from, or replace required by a default")
 	}
 }
@@ -129,7 +129,7 @@ func (c *chains) checkSources(r *rawJob) {
 			p.From = task
 		}
 		if message, hint := c.sourceProblem(job, p); message != "" {
-			c.fail(r.sources[p.Name].pos, "parameters.from", message, hint)
+			c.fail(r.sources[p.Name].Pos, "parameters.from", message, hint)
 		}
 	}
 }

@@ -48,9 +48,9 @@ func hclString(s string) string {
 }
 
 // value formats a value as an expression.
-func (w *hclWriter) value(n *node, f *field) string {
-	switch n.kind {
-	case list:
+func (w *hclWriter) value(n *Node, f *field) string {
+	switch n.Kind {
+	case List:
 		var items []string
 		elem := freeValue
 		for _, form := range []*field{f, f.other} {
@@ -58,75 +58,75 @@ func (w *hclWriter) value(n *node, f *field) string {
 				elem = form.elem
 			}
 		}
-		for _, item := range n.items {
+		for _, item := range n.Items {
 			items = append(items, w.value(item, elem))
 		}
 		return "[" + strings.Join(items, ", ") + "]"
-	case mapping:
+	case Mapping:
 		var items []string
-		for _, e := range n.entries {
-			name, k := hclString(e.key), f.compound().key(e.key)
+		for _, e := range n.Entries {
+			name, k := hclString(e.Key), f.compound().key(e.Key)
 			if k == nil {
 				k = freeValue
 			} else {
 				name = k.hclName
 			}
-			items = append(items, name+" = "+w.value(e.value, k))
+			items = append(items, name+" = "+w.value(e.Value, k))
 		}
 		return "{ " + strings.Join(items, ", ") + " }"
 	}
-	return hclString(n.text)
+	return hclString(n.Text)
 }
 
 // body formats the keys of a mapping.
-func (w *hclWriter) body(n *node, f *field, without string) {
-	for _, e := range n.entries {
-		k := f.key(e.key)
+func (w *hclWriter) body(n *Node, f *field, without string) {
+	for _, e := range n.Entries {
+		k := f.key(e.Key)
 		switch {
-		case e.key == without:
+		case e.Key == without:
 		case k == nil:
-			w.line(e.key + " = " + w.value(e.value, cmp.Or(f.elem, freeValue)))
-		case k.keyed && e.value.kind == mapping:
-			for _, job := range e.value.entries {
-				w.block(k.block+" "+hclString(job.key), job.value, k.elem, "")
+			w.line(e.Key + " = " + w.value(e.Value, cmp.Or(f.elem, freeValue)))
+		case k.keyed && e.Value.Kind == Mapping:
+			for _, job := range e.Value.Entries {
+				w.block(k.block+" "+hclString(job.Key), job.Value, k.elem, "")
 			}
-		case k.block != "" && k.label != "" && e.value.kind == list && len(e.value.items) > 0:
-			for _, item := range e.value.items {
-				w.block(k.block+" "+hclString(item.get(k.label).text), item, k.elem, k.label)
+		case k.block != "" && k.label != "" && e.Value.Kind == List && len(e.Value.Items) > 0:
+			for _, item := range e.Value.Items {
+				w.block(k.block+" "+hclString(item.Get(k.label).Text), item, k.elem, k.label)
 			}
-		case k.pairs && len(e.value.items) > 0:
+		case k.pairs && len(e.Value.Items) > 0:
 			w.line(k.hclName + " {")
-			for _, item := range e.value.items {
-				value := `env(` + hclString(textOr(item.get("fromEnvVar"), "")) + `)`
-				if v := item.get("value"); v != nil {
-					value = hclString(v.text)
+			for _, item := range e.Value.Items {
+				value := `env(` + hclString(textOr(item.Get("fromEnvVar"), "")) + `)`
+				if v := item.Get("value"); v != nil {
+					value = hclString(v.Text)
 				}
-				if v := item.get("fromFile"); v != nil {
-					value = "file(" + hclString(v.text) + ")"
+				if v := item.Get("fromFile"); v != nil {
+					value = "file(" + hclString(v.Text) + ")"
 				}
-				if v := item.get("secret"); v != nil {
-					value = "{ value = " + value + ", secret = " + v.text + " }"
-				} else if v := item.get("default"); v != nil {
-					value = "{ value = " + value + ", default = " + hclString(v.text) + " }"
+				if v := item.Get("secret"); v != nil {
+					value = "{ value = " + value + ", secret = " + v.Text + " }"
+				} else if v := item.Get("default"); v != nil {
+					value = "{ value = " + value + ", default = " + hclString(v.Text) + " }"
 				}
-				w.line("  " + item.get("key").text + " = " + value)
+				w.line("  " + item.Get("key").Text + " = " + value)
 			}
 			w.line("}")
-		case k.kind == secretKind && e.value.get("fromEnvVar") != nil && len(e.value.entries) == 1:
-			w.line(k.hclName + " = env(" + hclString(e.value.get("fromEnvVar").text) + ")")
-		case k.kind == secretKind && e.value.get("fromFile") != nil && len(e.value.entries) == 1:
-			w.line(k.hclName + " = file(" + hclString(e.value.get("fromFile").text) + ")")
-		case k.block != "" && e.value.kind == mapping && k.kind == eitherKind:
-			w.block(k.block, e.value, k.other, "")
-		case k.block != "" && e.value.kind == mapping:
-			w.block(k.block, e.value, k, "")
+		case k.kind == secretKind && e.Value.Get("fromEnvVar") != nil && len(e.Value.Entries) == 1:
+			w.line(k.hclName + " = env(" + hclString(e.Value.Get("fromEnvVar").Text) + ")")
+		case k.kind == secretKind && e.Value.Get("fromFile") != nil && len(e.Value.Entries) == 1:
+			w.line(k.hclName + " = file(" + hclString(e.Value.Get("fromFile").Text) + ")")
+		case k.block != "" && e.Value.Kind == Mapping && k.kind == eitherKind:
+			w.block(k.block, e.Value, k.other, "")
+		case k.block != "" && e.Value.Kind == Mapping:
+			w.block(k.block, e.Value, k, "")
 		default:
-			w.line(k.hclName + " = " + w.value(e.value, k))
+			w.line(k.hclName + " = " + w.value(e.Value, k))
 		}
 	}
 }
 
-func (w *hclWriter) block(head string, n *node, f *field, without string) {
+func (w *hclWriter) block(head string, n *Node, f *field, without string) {
 	w.line(head + " {")
 	w.depth++
 	w.body(n, f, without)
@@ -138,9 +138,9 @@ func (w *hclWriter) block(head string, n *node, f *field, without string) {
 func TestParity(t *testing.T) {
 	count := 0
 	check := func(t *testing.T, name, text string, others []goldenFile) {
-		src := &source{name: name, text: []byte(text)}
+		src := &Source{Name: name, Text: []byte(text)}
 		root, problems := parseYAML(src)
-		if root == nil || len(problems) > 0 || root.kind != mapping {
+		if root == nil || len(problems) > 0 || root.Kind != Mapping {
 			return
 		}
 		host := testHost{root: true}
@@ -148,10 +148,10 @@ func TestParity(t *testing.T) {
 		if fromYAML == nil {
 			return
 		}
-		plain := &node{kind: mapping}
-		for _, e := range root.entries {
-			if !strings.HasPrefix(e.key, "x-") {
-				plain.entries = append(plain.entries, e)
+		plain := &Node{Kind: Mapping}
+		for _, e := range root.Entries {
+			if !strings.HasPrefix(e.Key, "x-") {
+				plain.Entries = append(plain.Entries, e)
 			}
 		}
 		var w hclWriter

@@ -15,11 +15,11 @@ import (
 // unusable path is only a warning, and a missing one only a note.
 
 // dataDir returns the agent's data directory, or "" if it has none. top has the top-level keys.
-func (l *loader) dataDir(top *node) string {
-	if top.find("dataDir") == nil {
+func (l *loader) dataDir(top *Node) string {
+	if top.Find("dataDir") == nil {
 		return cmp.Or(l.sources.DataDir, l.sources.DefaultDataDir)
 	}
-	return cmp.Or(l.sources.DataDir, top.str("dataDir"))
+	return cmp.Or(l.sources.DataDir, top.Str("dataDir"))
 }
 
 // inMemory reports whether the agent is told to run without a data directory.
@@ -28,30 +28,30 @@ func (l *loader) inMemory() bool { return l.cfg.InMemory && l.sources.DataDir ==
 const needsDataDirHint = `remove dataDir: "", or name a directory`
 
 // checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
-func (l *loader) checkDataDir(top *node) {
+func (l *loader) checkDataDir(top *Node) {
 	key := "advertise"
 	if l.cfg.Confined {
 		key = "confined"
 	}
-	if n := top.get("cluster").get(key); n != nil && l.inMemory() {
-		l.warn(n.pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
+	if n := top.Get("cluster").Get(key); n != nil && l.inMemory() {
+		l.warn(n.Pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
 			needsDataDirHint)
 	}
 	if l.cfg.DataDir == "" || l.sources.DataDir != "" {
 		return
 	}
 	if _, err := readfile.Dir(l.cfg.DataDir); errors.Is(err, syscall.ENOTDIR) {
-		l.warn(top.get("dataDir").pos, "dataDir", quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
+		l.warn(top.Get("dataDir").Pos, "dataDir", quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
 	}
 }
 
 // checkLogFile warns if the agent cannot create its log file. section is the value of logging, or nil.
-func (l *loader) checkLogFile(section *node) {
+func (l *loader) checkLogFile(section *Node) {
 	path := l.cfg.Logging.File
 	if path == "" {
 		return
 	}
-	at := cmp.Or(section.get("file"), section).pos
+	at := cmp.Or(section.Get("file"), section).Pos
 	if _, err := l.disk.stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
 		l.note(at, "logging.file", "the directory of the log file does not exist, so the agent does not start on this machine", "mkdir -p "+filepath.Dir(path))
 	}
@@ -68,12 +68,12 @@ const (
 )
 
 // checkSocket warns if the API cannot listen on a path.
-func (d *decoder) checkSocket(n *node, key, path string) {
+func (d *decoder) checkSocket(n *Node, key, path string) {
 	if len(path) > maxSocketPath || len(filepath.Dir(path)) > maxSocketDir {
 		hint := fmt.Sprintf("use a path of at most %d bytes, with a directory part of at most %d bytes", maxSocketPath, maxSocketDir)
-		d.warn(n.pos, key, "this path is too long for a socket", hint)
+		d.warn(n.Pos, key, "this path is too long for a socket", hint)
 	}
 	if info, err := d.disk.stat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
-		d.warn(n.pos, key, quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
+		d.warn(n.Pos, key, quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
 	}
 }

@@ -18,7 +18,7 @@ import (
 type pathChecker struct {
 	*loader
 	variables memo[variableFile, string]
-	visited   map[*node]bool // by checkReportSecret, because many jobs share their defaults
+	visited   map[*Node]bool // by checkReportSecret, because many jobs share their defaults
 }
 
 // variableFile is the file of a variable, with the account that decides which links are followed.
@@ -28,8 +28,8 @@ type variableFile struct {
 }
 
 // checkPaths checks the paths of a configuration without errors. top has the top-level keys.
-func (l *loader) checkPaths(top *node, jobs []rawJob) {
-	c := pathChecker{loader: l, visited: map[*node]bool{}}
+func (l *loader) checkPaths(top *Node, jobs []rawJob) {
+	c := pathChecker{loader: l, visited: map[*Node]bool{}}
 	c.checkAgent(top)
 	for _, r := range jobs {
 		if r.job.Enabled && !r.job.Excluded && !r.job.Approval {
@@ -40,43 +40,43 @@ func (l *loader) checkPaths(top *node, jobs []rawJob) {
 
 // refused warns of an error, which may be nil. A missing or inaccessible path does not count, because the
 // configuration may be meant for another machine or account.
-func (c *pathChecker) refused(n *node, key, effect string, err error) {
+func (c *pathChecker) refused(n *Node, key, effect string, err error) {
 	if n == nil || err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return
 	}
-	c.warn(n.pos, key, effect+": "+err.Error(), "")
+	c.warn(n.Pos, key, effect+": "+err.Error(), "")
 }
 
-func (c *pathChecker) checkAgent(top *node) {
+func (c *pathChecker) checkAgent(top *Node) {
 	const noStart = "the agent does not start"
 	if dir := c.cfg.DataDir; dir != "" {
 		if err := safefile.CheckDir(dir); !errors.Is(err, syscall.ENOTDIR) { // checkDataDir has that one
-			c.refused(top.get("dataDir"), "dataDir", noStart, err)
+			c.refused(top.Get("dataDir"), "dataDir", noStart, err)
 		}
 	}
 	if path := c.cfg.Logging.File; path != "" {
-		section := top.get("logging")
+		section := top.Get("logging")
 		_, err := os.Stat(path)
-		c.refused(cmp.Or(section.get("file"), section), "logging.file", noStart, cmp.Or(safefile.Check(path), err))
+		c.refused(cmp.Or(section.Get("file"), section), "logging.file", noStart, cmp.Or(safefile.Check(path), err))
 	}
-	c.refused(top.get("web").get("listen"), "web.listen", "the API cannot listen", c.cfg.Web.CheckSocketDirs())
-	for _, receivers := range []*node{top.get("onProblem"), top.get("heartbeat"), top.get("cluster").get("onTrouble")} {
-		receivers.each(c.checkReportSecret)
+	c.refused(top.Get("web").Get("listen"), "web.listen", "the API cannot listen", c.cfg.Web.CheckSocketDirs())
+	for _, receivers := range []*Node{top.Get("onProblem"), top.Get("heartbeat"), top.Get("cluster").Get("onTrouble")} {
+		receivers.Each(c.checkReportSecret)
 	}
 }
 
 // checkReportSecret warns if a value is the secret of a receiver, behind a link that root does not follow. It returns
 // whether the values below it need the check.
-func (c *pathChecker) checkReportSecret(n *node) bool {
-	if n.kind == scalar || c.visited[n] {
+func (c *pathChecker) checkReportSecret(n *Node) bool {
+	if n.Kind == Scalar || c.visited[n] {
 		return false
 	}
 	c.visited[n] = true
-	if n.str("fromFile") == "" {
+	if n.Str("fromFile") == "" {
 		return true
 	}
 	if _, err := secretOf(n).ResolveForReport(); errors.Is(err, safefile.ErrForeignLink) {
-		c.refused(n.get("fromFile"), "fromFile", "the report cannot be sent", err)
+		c.refused(n.Get("fromFile"), "fromFile", "the report cannot be sent", err)
 	}
 	return false
 }
@@ -98,7 +98,7 @@ func (w *Web) CheckSocketDirs() error {
 }
 
 // checkJob checks one job. keys are its own and its defaults.
-func (c *pathChecker) checkJob(j *jobspec.Job, keys *node) {
+func (c *pathChecker) checkJob(j *jobspec.Job, keys *Node) {
 	c.inJob = j.Name
 	defer func() { c.inJob = "" }()
 	const noStart = "the job cannot start"
@@ -108,25 +108,25 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *node) {
 			continue
 		}
 		_, err := c.variables.get(variableFile{v.FromFile, j.RunAs}, func(f variableFile) (string, error) { return j.ReadVariable(f.path) })
-		c.refused(keys.get("environment"), "environment", noStart+" without the variable "+quote(v.Key), err)
+		c.refused(keys.Get("environment"), "environment", noStart+" without the variable "+quote(v.Key), err)
 	}
-	for _, e := range keys.entries {
-		if e.key != "environment" {
-			e.value.each(c.checkReportSecret)
+	for _, e := range keys.Entries {
+		if e.Key != "environment" {
+			e.Value.Each(c.checkReportSecret)
 		}
 	}
 	if j.InContainer() {
 		return
 	}
 	if j.Crontab == nil { // like cron, the agent starts an entry without its home directory
-		c.refused(keys.get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
+		c.refused(keys.Get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
 	}
 	if j.Script != nil {
-		c.refused(keys.get("script"), "script", noStart, c.checkProgram(j.ScriptPrograms()[0]))
+		c.refused(keys.Get("script"), "script", noStart, c.checkProgram(j.ScriptPrograms()[0]))
 	} else if len(j.Command.Argv) > 0 {
-		c.refused(keys.get("command"), "command", noStart, c.checkProgram(j.Command.Argv[0]))
+		c.refused(keys.Get("command"), "command", noStart, c.checkProgram(j.Command.Argv[0]))
 	} else {
-		c.refused(keys.get("shell"), "shell", noStart, c.checkProgram(j.Shell))
+		c.refused(keys.Get("shell"), "shell", noStart, c.checkProgram(j.Shell))
 	}
 }
 

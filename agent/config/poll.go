@@ -9,29 +9,29 @@ var pollKeys = jobKeys.key("poll")
 
 // poll reads the key "poll", which takes the place of any retries from the defaults.
 func (b *jobBuilder) poll() {
-	n := b.own.get("poll")
-	if !n.is(mapping) {
+	n := b.own.Get("poll")
+	if !n.Is(Mapping) {
 		return
 	}
 	p := &jobspec.Poll{Codes: []int{1}}
 	b.overlay(n, pollKeys, "poll.", p)
-	ownRetry := b.own.get("onFailure").get("retry")
+	ownRetry := b.own.Get("onFailure").Get("retry")
 	switch {
 	case p.Every <= 0 || p.For <= 0: // reported by the checker
 	case b.job.Approval:
-		b.fail(n.pos, "poll", "an approval has no command to poll with", "remove poll")
+		b.fail(n.Pos, "poll", "an approval has no command to poll with", "remove poll")
 	case b.job.Sensor:
-		b.fail(n.pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
+		b.fail(n.Pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
 	case ownRetry != nil && (b.job.DAG == "" || b.job.Retry.Maximum != 0): // Each task of a DAG gets this key.
 		key := "onFailure.retry"
-		if ownRetry.isShort() {
-			key = spell(ownRetry, "retry")
+		if ownRetry.IsShort() {
+			key = Spell(ownRetry, "retry")
 		}
-		b.fail(n.pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
+		b.fail(n.Pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
 	case p.For < p.Every:
-		b.fail(n.get("for").pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
+		b.fail(n.Get("for").Pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
 	case len(p.Codes) == 0:
-		b.fail(n.get("codes").pos, "poll.codes", "codes is an empty list", "list the exit codes that mean \"not yet\", or remove the key")
+		b.fail(n.Get("codes").Pos, "poll.codes", "codes is an empty list", "list the exit codes that mean \"not yet\", or remove the key")
 	default:
 		b.job.Poll, b.job.Retry = p, p.Retry()
 	}
@@ -52,7 +52,7 @@ func (jr *jobReader) noteLongPoll(r *rawJob) {
 	if j.IsStep() {
 		effect = "whose round then has to wait for this step"
 	}
-	jr.add(r.own.get("poll").get("for").pos, Diagnostic{
+	jr.add(r.own.Get("poll").Get("for").Pos, Diagnostic{
 		Severity: Note, Job: j.Name, Key: "poll.for",
 		Message: "the polling can last until the next firing, " + effect,
 		Hint:    "make for shorter than " + timetext.FormatDuration(interval) + ", the shortest interval of the schedule",

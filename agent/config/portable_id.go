@@ -41,14 +41,14 @@ func withoutEnvFile(j *jobspec.Job) *jobspec.Job {
 
 // namesWithoutEnvFile sets Implied.WithoutEnvFile. Consecutive jobs with the same environment share the list.
 func (b *jobBuilder) namesWithoutEnvFile() {
-	if b.all.get("env_file") == nil {
+	if b.all.Get("env_file") == nil {
 		return
 	}
-	items := b.all.get("environment").elements()
+	items := b.all.Get("environment").Elements()
 	if b.lastNames.vars == nil || !identical(items, b.lastNames.items) {
 		b.lastNames = variableList{items, make([]jobspec.EnvVar, len(items))}
 		for i, item := range items {
-			b.lastNames.vars[i].Key = item.str("key")
+			b.lastNames.vars[i].Key = item.Str("key")
 		}
 	}
 	b.job.Implied.WithoutEnvFile = b.lastNames.vars
@@ -56,6 +56,6 @@ func (b *jobBuilder) namesWithoutEnvFile() {
 
 // variableList holds the entries of the key environment, and their names.
 type variableList struct {
-	items []*node
+	items []*Node
 	vars  []jobspec.EnvVar
 }

@@ -10,13 +10,13 @@ var ErrProject = errors.New("the applied jobs belong to another project")
 
 // setProject reads the key project. A host ignores it in its own files, so that all commands can read a directory
 // for apply.
-func (r *fileReader) setProject(n *node) {
+func (r *fileReader) setProject(n *Node) {
 	switch {
-	case !clusterID().MatchString(n.text):
+	case !clusterID().MatchString(n.Text):
 		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")
-	case bundleOf(n.src) == nil:
-	case r.project != nil && r.project.text != n.text:
-		r.fail(n.pos, "project", "another project is named at "+fileLine(r.project.pos), "all files in a directory must name the same project: remove one of the two settings")
+	case bundleOf(n.Src) == nil:
+	case r.project != nil && r.project.Text != n.Text:
+		r.fail(n.Pos, "project", "another project is named at "+fileLine(r.project.Pos), "all files in a directory must name the same project: remove one of the two settings")
 	default:
 		r.project = n
 	}

@@ -27,30 +27,30 @@ type ProxyGroup struct {
 func (w *Web) Closed() bool { return len(w.Tokens) > 0 || w.Proxy != nil }
 
 // readProxy returns web.proxy, or nil without one.
-func readProxy(d *decoder, n *node) *Proxy {
-	if !n.is(mapping) {
+func readProxy(d *decoder, n *Node) *Proxy {
+	if !n.Is(Mapping) {
 		return nil
 	}
 	p := decoded[Proxy](d, n, webKeys.key("proxy"), "web.proxy.")
-	if secret := n.get("secret"); secret.is(mapping) {
+	if secret := n.Get("secret"); secret.Is(Mapping) {
 		tokenWarning(d, secret, "web.proxy.secret", "the secret of the proxy")
 	}
 	for _, key := range []string{"userHeader", "groupsHeader"} {
-		header := n.get(key)
+		header := n.Get(key)
 		switch {
-		case !header.is(scalar):
-		case !httpguts.ValidHeaderFieldName(header.text):
-			d.fail(header.pos, "web.proxy."+key, quote(header.text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
-		case strings.EqualFold(header.text, "Authorization"):
-			d.fail(header.pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
+		case !header.Is(Scalar):
+		case !httpguts.ValidHeaderFieldName(header.Text):
+			d.fail(header.Pos, "web.proxy."+key, quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
+		case strings.EqualFold(header.Text, "Authorization"):
+			d.fail(header.Pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
 		}
 	}
-	groups := n.get("groups")
-	if groups.is(list) && len(groups.items) == 0 {
-		d.fail(groups.pos, "web.proxy.groups", "groups is an empty list, so no user can sign in", "add a group with its name and scope")
+	groups := n.Get("groups")
+	if groups.Is(List) && len(groups.Items) == 0 {
+		d.fail(groups.Pos, "web.proxy.groups", "groups is an empty list, so no user can sign in", "add a group with its name and scope")
 	}
-	for i, item := range groups.elements() {
-		if item.kind == mapping {
+	for i, item := range groups.Elements() {
+		if item.Kind == Mapping {
 			p.readGroup(d, item, "web.proxy.groups["+strconv.Itoa(i)+"]")
 		}
 	}
@@ -58,16 +58,16 @@ func readProxy(d *decoder, n *node) *Proxy {
 }
 
 // readGroup adds an entry of groups. It refuses a name that no header could match.
-func (p *Proxy) readGroup(d *decoder, n *node, key string) {
-	name := n.get("name")
+func (p *Proxy) readGroup(d *decoder, n *Node, key string) {
+	name := n.Get("name")
 	switch {
-	case !name.is(scalar):
-	case name.text == "" || name.text != strings.TrimSpace(name.text):
-		d.fail(name.pos, key+".name", quote(name.text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
-	case strings.Contains(name.text, p.GroupsSeparator):
-		d.fail(name.pos, key+".name", "the group "+quote(name.text)+" contains the separator "+quote(p.GroupsSeparator),
-			"write one entry for each group, or set another "+spell(n, "groupsSeparator"))
+	case !name.Is(Scalar):
+	case name.Text == "" || name.Text != strings.TrimSpace(name.Text):
+		d.fail(name.Pos, key+".name", quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
+	case strings.Contains(name.Text, p.GroupsSeparator):
+		d.fail(name.Pos, key+".name", "the group "+quote(name.Text)+" contains the separator "+quote(p.GroupsSeparator),
+			"write one entry for each group, or set another "+Spell(n, "groupsSeparator"))
 	}
-	jobs := tokenJobs(d.collector, n.get("jobs"), key+".jobs")
-	p.Groups = append(p.Groups, ProxyGroup{Name: n.str("name"), Scope: Scope(n.str("scope")), Jobs: jobs})
+	jobs := tokenJobs(d.collector, n.Get("jobs"), key+".jobs")
+	p.Groups = append(p.Groups, ProxyGroup{Name: n.Str("name"), Scope: Scope(n.Str("scope")), Jobs: jobs})
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // hooks reads the receivers of the hook with the path key. It returns nil if there are none.
-func (d *decoder) hooks(key string, n *node) *report.Hooks {
-	r := n.get("report")
+func (d *decoder) hooks(key string, n *Node) *report.Hooks {
+	r := n.Get("report")
 	if r == nil {
 		return nil
 	}
@@ -24,9 +24,9 @@ func (d *decoder) hooks(key string, n *node) *report.Hooks {
 }
 
 // receivers reads the value of report. key is its path, with a trailing dot.
-func (d *decoder) receivers(key string, r *node) *report.Hooks {
+func (d *decoder) receivers(key string, r *Node) *report.Hooks {
 	h := report.Hooks{
-		URLs:      d.urls(key+"urls", r.get("urls")),
+		URLs:      d.urls(key+"urls", r.Get("urls")),
 		Mail:      d.mail(r, key+"mail"),
 		Sentry:    receiver(d, r, reportKeys, key+"sentry", d.sentry),
 		Shell:     d.shellReport(r, key+"shell"),
@@ -47,31 +47,31 @@ func (d *decoder) receivers(key string, r *node) *report.Hooks {
 // receiver decodes the receiver with the path key, and checks its secrets. parent is the mapping that
 // contains it, and schema that of parent. check, unless nil, applies the receiver's own rules. The result
 // is nil if the receiver is absent, or if its first key is a secret that is not set.
-func receiver[T any](d *decoder, parent *node, schema *field, key string, check func(key string, n *node, r *T)) *T {
-	n, f := parent.get(lastKey(key)), schema.key(lastKey(key))
-	if !n.is(mapping) {
+func receiver[T any](d *decoder, parent *Node, schema *field, key string, check func(key string, n *Node, r *T)) *T {
+	n, f := parent.Get(lastKey(key)), schema.key(lastKey(key))
+	if !n.Is(Mapping) {
 		return nil
 	}
 	r := decoded[T](d, n, f, key+".")
 	for _, k := range f.keys {
-		v := n.get(k.name)
+		v := n.Get(k.name)
 		text := textOr(v, "")
 		if k.kind == secretKind {
-			text = v.str("value")
-			d.disk.warnIfPublic(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
+			text = v.Str("value")
+			d.disk.warnIfPublic(v.Get("fromFile"), key+"."+k.name, v.Str("fromFile"), true)
 		}
 		if k.name == "url" && text != "" && !isHTTP(text) {
 			written := k.name
-			if n.shortValue {
+			if n.ShortValue {
 				written = f.name
 			}
-			d.fail(v.pos, key+".url", written+" must begin with http:// or https:// and have a host", "")
+			d.fail(v.Pos, key+".url", written+" must begin with http:// or https:// and have a host", "")
 		}
 	}
 	if check != nil {
 		check(key, n, r)
 	}
-	if first := f.keys[0]; first.kind == secretKind && !secretOf(n.get(first.name)).IsSet() {
+	if first := f.keys[0]; first.kind == secretKind && !secretOf(n.Get(first.name)).IsSet() {
 		return nil
 	}
 	return r
@@ -83,38 +83,38 @@ func isHTTP(address string) bool {
 }
 
 // template reads a template, and checks it if the decoder has a function for that.
-func (d *decoder) template(key string, n *node) *string {
-	if n.kind != scalar || d.checkTemplate == nil {
-		return new(n.text) // a copy, so that the job does not keep the tree in memory
+func (d *decoder) template(key string, n *Node) *string {
+	if n.Kind != Scalar || d.checkTemplate == nil {
+		return new(n.Text) // a copy, so that the job does not keep the tree in memory
 	}
-	text, err := d.templates.get(n.text, func(text string) (*string, error) { return &text, d.checkTemplate(text) })
+	text, err := d.templates.get(n.Text, func(text string) (*string, error) { return &text, d.checkTemplate(text) })
 	if err != nil {
-		d.fail(n.pos, key, spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
+		d.fail(n.Pos, key, Spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
 	}
 	return text
 }
 
 // mail reads the receiver mail of a report. It returns nil without a sender or a recipient.
-func (d *decoder) mail(parent *node, key string) *report.Mail {
-	n, m := parent.get("mail"), receiver[report.Mail](d, parent, reportKeys, key, nil)
+func (d *decoder) mail(parent *Node, key string) *report.Mail {
+	n, m := parent.Get("mail"), receiver[report.Mail](d, parent, reportKeys, key, nil)
 	if m == nil {
 		return nil
 	}
 	m.To = strings.TrimSpace(m.To)
-	boolOf(n.get("validate_certs"), &m.ValidateAlways)
+	boolOf(n.Get("validate_certs"), &m.ValidateAlways)
 	if m.TLS && m.StartTLS {
-		d.warn(n.pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
+		d.warn(n.Pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
 	}
 	if (m.Username != "") != m.Password.IsSet() {
-		d.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
+		d.warn(n.Pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
 		return nil
 	}
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left all addresses to the server.
-		if _, err := report.ParseAddresses(n.get(part).text); err != nil {
-			d.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "write addresses such as name@example.com, separated by commas")
+		if _, err := report.ParseAddresses(n.Get(part).Text); err != nil {
+			d.warn(n.Get(part).Pos, key+"."+part, err.Error()+": no mail is sent", "write addresses such as name@example.com, separated by commas")
 		}
 	}
 	return m
@@ -123,20 +123,20 @@ func (d *decoder) mail(parent *node, key string) *report.Mail {
 // sentryLevels are the levels that Sentry has.
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
-func (d *decoder) sentry(key string, n *node, s *report.Sentry) {
-	s.OwnLevel = n.get("level").is(scalar)
+func (d *decoder) sentry(key string, n *Node, s *report.Sentry) {
+	s.OwnLevel = n.Get("level").Is(Scalar)
 	if !slices.Contains(sentryLevels, s.Level) {
-		d.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
+		d.warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
-	for _, item := range n.get("fingerprint").elements() {
+	for _, item := range n.Get("fingerprint").Elements() {
 		d.template(key+".fingerprint", item)
 	}
-	for _, e := range n.get("extra").members() {
-		s.Extra = append(s.Extra, report.Extra{Key: e.key, Value: extraValue(e.value.text)})
+	for _, e := range n.Get("extra").Members() {
+		s.Extra = append(s.Extra, report.Extra{Key: e.Key, Value: extraValue(e.Value.Text)})
 	}
 	slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
 	if u, err := url.Parse(s.DSN.Value); s.DSN.Value != "" && (err != nil || u.Scheme == "" || u.Host == "") {
-		d.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
+		d.fail(n.Get("dsn").Pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 	}
 }
 
@@ -151,15 +151,15 @@ func extraValue(text string) any {
 	return text
 }
 
-func (d *decoder) shellReport(parent *node, key string) *report.Shell {
-	n := parent.get("shell")
-	c := n.get("command")
+func (d *decoder) shellReport(parent *Node, key string) *report.Shell {
+	n := parent.Get("shell")
+	c := n.Get("command")
 	if c == nil {
 		return nil
 	}
 	s := &report.Shell{Shell: defaultShell()}
 	d.overlay(n, reportKeys.key("shell"), key+".", s)
-	d.noteShellArguments(n.get("shell"), key+".shell")
+	d.noteShellArguments(n.Get("shell"), key+".shell")
 	s.Line, s.Argv = d.commandOf(c, key+".command")
 	if s.Line == "" && len(s.Argv) == 0 {
 		return nil
@@ -167,32 +167,32 @@ func (d *decoder) shellReport(parent *node, key string) *report.Shell {
 	return s
 }
 
-func (d *decoder) webhook(key string, n *node, w *report.Webhook) {
+func (d *decoder) webhook(key string, n *Node, w *report.Webhook) {
 	if !validHeader(w.Method, w.ContentType) {
-		d.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
+		d.fail(n.Pos, key, "method or "+Spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
-	w.Headers = d.headers(key+".headers", n.get("headers"))
+	w.Headers = d.headers(key+".headers", n.Get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
-		d.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
+		d.warn(n.Get("timeout").Pos, key+".timeout", "a timeout of "+quote(n.Get("timeout").Text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
 }
 
-func (d *decoder) ntfy(key string, n *node, t *report.Ntfy) {
+func (d *decoder) ntfy(key string, n *Node, t *report.Ntfy) {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
-		d.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
+		d.fail(n.Get("url").Pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
 }
 
 // headers reads HTTP headers.
-func (d *decoder) headers(key string, n *node) []Header {
+func (d *decoder) headers(key string, n *Node) []Header {
 	var headers []Header
-	for _, e := range n.members() {
-		if !validHeader(e.key, e.value.text) {
-			d.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
+	for _, e := range n.Members() {
+		if !validHeader(e.Key, e.Value.Text) {
+			d.failHidden(e.Pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
 		}
-		headers = append(headers, Header{Name: e.key, Value: e.value.text})
+		headers = append(headers, Header{Name: e.Key, Value: e.Value.Text})
 	}
 	return headers
 }

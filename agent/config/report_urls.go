@@ -11,16 +11,16 @@ import (
 const maxURLs = 10
 
 // urls reads the receivers that are given as URLs. As with other receivers, a secret without a source is ignored.
-func (d *decoder) urls(key string, n *node) (urls []Secret) {
-	items := n.elements()
+func (d *decoder) urls(key string, n *Node) (urls []Secret) {
+	items := n.Elements()
 	if len(items) > maxURLs {
-		d.fail(items[maxURLs].pos, key, "a report can have at most "+strconv.Itoa(maxURLs)+" URLs", "remove some of them")
+		d.fail(items[maxURLs].Pos, key, "a report can have at most "+strconv.Itoa(maxURLs)+" URLs", "remove some of them")
 		return nil
 	}
 	for _, item := range items {
-		d.disk.warnIfPublic(item.get("fromFile"), key, item.str("fromFile"), true)
+		d.disk.warnIfPublic(item.Get("fromFile"), key, item.Str("fromFile"), true)
 		if source := secretOf(item); source.IsSet() {
-			d.checkURL(key, item.pos, source)
+			d.checkURL(key, item.Pos, source)
 			urls = append(urls, source)
 		}
 	}
@@ -28,7 +28,7 @@ func (d *decoder) urls(key string, n *node) (urls []Secret) {
 }
 
 // checkURL reports a URL to which nothing can be sent. A file or a variable is checked only if this host has it.
-func (d *decoder) checkURL(key string, at pos, source Secret) {
+func (d *decoder) checkURL(key string, at Pos, source Secret) {
 	isExternal := source.Value == ""
 	if isExternal && d.disk.portable {
 		return
@@ -49,7 +49,7 @@ func (d *decoder) checkURL(key string, at pos, source Secret) {
 		problem.Message += " " + source.String()
 	}
 	// A secret that has changed since the files were applied must not keep the node from loading the jobs.
-	isApplied := at.src != nil && bundleOf(at.src) != nil
+	isApplied := at.Src != nil && bundleOf(at.Src) != nil
 	if isExternal && isApplied && !d.trial {
 		problem.Severity = Warning
 	}

@@ -58,23 +58,23 @@ func (p *OnProblem) Receivers(route string) *report.Hooks {
 }
 
 // readRoutes reads onProblem.routes, which may be nil.
-func readRoutes(d *decoder, n *node) (routes []Route) {
+func readRoutes(d *decoder, n *Node) (routes []Route) {
 	const key = "onProblem.routes"
-	if count := len(n.elements()); count > maxRoutes {
-		d.fail(n.pos, key, fmt.Sprintf("there are %d routes, but the limit is %d", count, maxRoutes), "combine routes that have the same receivers")
+	if count := len(n.Elements()); count > maxRoutes {
+		d.fail(n.Pos, key, fmt.Sprintf("there are %d routes, but the limit is %d", count, maxRoutes), "combine routes that have the same receivers")
 		return nil
 	}
-	for i, item := range n.elements() {
-		name := item.get("name")
-		if !name.is(scalar) || name.bad { // the checker has reported the error
+	for i, item := range n.Elements() {
+		name := item.Get("name")
+		if !name.Is(Scalar) || name.Bad { // the checker has reported the error
 			continue
 		}
 		itemKey := fmt.Sprintf("%s[%d]", key, i)
 		switch {
-		case !routeName.MatchString(name.text):
-			d.fail(name.pos, itemKey+".name", quote(name.text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
-		case slices.ContainsFunc(routes, func(r Route) bool { return r.Name == name.text }):
-			d.fail(name.pos, itemKey+".name", "duplicate route name "+quote(name.text), "give each route its own name")
+		case !routeName.MatchString(name.Text):
+			d.fail(name.Pos, itemKey+".name", quote(name.Text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
+		case slices.ContainsFunc(routes, func(r Route) bool { return r.Name == name.Text }):
+			d.fail(name.Pos, itemKey+".name", "duplicate route name "+quote(name.Text), "give each route its own name")
 		}
 		routes = append(routes, readRoute(d, item, itemKey))
 	}
@@ -82,28 +82,28 @@ func readRoutes(d *decoder, n *node) (routes []Route) {
 }
 
 // routeSelection reads a route without its receivers.
-func routeSelection(d *decoder, n *node, key string) Route {
-	jobs := n.get("jobs")
-	if count := len(jobs.elements()); jobs.is(list) && (count == 0 || count > maxRouteJobs) {
-		d.fail(jobs.pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
+func routeSelection(d *decoder, n *Node, key string) Route {
+	jobs := n.Get("jobs")
+	if count := len(jobs.Elements()); jobs.Is(List) && (count == 0 || count > maxRouteJobs) {
+		d.fail(jobs.Pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
 	}
-	for _, label := range n.get("labels").members() {
-		if label.value.blank() {
-			d.fail(label.pos, key+".labels."+label.key, "the label "+quote(label.key)+" has no value", "write the value that the jobs have")
+	for _, label := range n.Get("labels").Members() {
+		if label.Value.Blank() {
+			d.fail(label.Pos, key+".labels."+label.Key, "the label "+quote(label.Key)+" has no value", "write the value that the jobs have")
 		}
 	}
-	if jobs == nil && len(n.get("labels").members()) == 0 {
-		d.fail(n.pos, key, "the route "+quote(n.str("name"))+" selects no jobs", "set labels, jobs, or both")
+	if jobs == nil && len(n.Get("labels").Members()) == 0 {
+		d.fail(n.Pos, key, "the route "+quote(n.Str("name"))+" selects no jobs", "set labels, jobs, or both")
 	}
-	selection := jobset.Selection{Patterns: jobPatterns(d.collector, jobs, key+".jobs"), Labels: d.labels(n.get("labels"), key+".labels")}
-	return Route{Name: n.str("name"), Selection: selection}
+	selection := jobset.Selection{Patterns: jobPatterns(d.collector, jobs, key+".jobs"), Labels: d.labels(n.Get("labels"), key+".labels")}
+	return Route{Name: n.Str("name"), Selection: selection}
 }
 
-func readRoute(d *decoder, n *node, key string) Route {
+func readRoute(d *decoder, n *Node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.ErrorCount() == 0 { // after an error, the receiver may only be malformed
-		d.fail(n.pos, key+".report", "the route "+quote(route.Name)+" has no receiver", addReceiverHint)
+		d.fail(n.Pos, key+".report", "the route "+quote(route.Name)+" has no receiver", addReceiverHint)
 	}
 	return route
 }

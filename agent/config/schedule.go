@@ -33,35 +33,35 @@ func (c *scheduleCache) parse(text string, rule schedule.DayMatch) (*schedule.Sc
 
 // schedule reads the schedule of the job, or its list of schedules.
 func (b *jobBuilder) schedule() {
-	n := b.own.get("schedule")
-	if n == nil || n.bad {
+	n := b.own.Get("schedule")
+	if n == nil || n.Bad {
 		return
 	}
-	if n.kind != list {
+	if n.Kind != List {
 		b.job.Schedule, b.job.ScheduleText = b.oneSchedule(n)
 		return
 	}
-	if len(n.items) == 0 || len(n.items) > schedule.MaxUnion {
-		b.fail(n.pos, "schedule", "the list has "+strconv.Itoa(len(n.items))+" schedules", "write 1 to "+strconv.Itoa(schedule.MaxUnion))
+	if len(n.Items) == 0 || len(n.Items) > schedule.MaxUnion {
+		b.fail(n.Pos, "schedule", "the list has "+strconv.Itoa(len(n.Items))+" schedules", "write 1 to "+strconv.Itoa(schedule.MaxUnion))
 		return
 	}
-	parts, texts := make([]*schedule.Schedule, len(n.items)), make([]string, len(n.items))
-	for i, item := range n.items {
+	parts, texts := make([]*schedule.Schedule, len(n.Items)), make([]string, len(n.Items))
+	for i, item := range n.Items {
 		if parts[i], texts[i] = b.oneSchedule(item); parts[i] == nil {
 			return
 		}
 	}
 	var err error
 	if b.job.Schedule, err = schedule.Union(parts...); err != nil {
-		b.fail(n.pos, "schedule", err.Error(), "write fields such as \"*/5 * * * *\", or use a second job")
+		b.fail(n.Pos, "schedule", err.Error(), "write fields such as \"*/5 * * * *\", or use a second job")
 	}
 	b.job.ScheduleText = strings.Join(slices.Compact(texts), schedule.Separator)
 }
 
 // oneSchedule parses a line or a mapping, and returns its text too. It returns nil after an error.
-func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
-	text, ok := n.text, !n.bad && n.kind == scalar
-	if n.kind == mapping {
+func (b *jobBuilder) oneSchedule(n *Node) (*schedule.Schedule, string) {
+	text, ok := n.Text, !n.Bad && n.Kind == Scalar
+	if n.Kind == Mapping {
 		text, ok = b.scheduleLine(n)
 	}
 	if !ok {
@@ -77,7 +77,7 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		return nil, ""
 	}
 	for _, w := range s.Warnings() {
-		b.warn(n.pos, "schedule", w, "")
+		b.warn(n.Pos, "schedule", w, "")
 	}
 	b.checkReadings(n, s)
 	b.warnNeverFires(n, s)
@@ -91,7 +91,7 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 
 // warnNeverFires warns of a schedule whose firings are all in the past, or at times that do not exist in
 // its zone. A one-time schedule only gets a note, because its date passes in normal use.
-func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
+func (b *jobBuilder) warnNeverFires(n *Node, s *schedule.Schedule) {
 	loc := b.job.Location
 	if loc == nil || !s.NeverFires(b.host.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
@@ -100,48 +100,48 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	lastText := last.In(loc).Format(time.DateTime)
 	switch {
 	case last.IsZero():
-		b.warn(n.pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
+		b.warn(n.Pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
 	case s.FiredOnce(b.host.now, loc):
-		b.note(n.pos, "schedule", "no future firings: the only one was at "+lastText, "")
+		b.note(n.Pos, "schedule", "no future firings: the only one was at "+lastText, "")
 	default:
-		b.warn(n.pos, "schedule", "no future firings: the last one was at "+lastText, "")
+		b.warn(n.Pos, "schedule", "no future firings: the last one was at "+lastText, "")
 	}
 }
 
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
-func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
-	if n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
-		b.note(n.pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
+func (b *jobBuilder) scheduleNotes(n *Node, fields []string) {
+	if n.Kind == Scalar && len(fields) == 7 && fields[0] != "0" {
+		b.note(n.Pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
 	}
-	if y := n.get("year"); y != nil {
-		b.note(y.pos, "schedule.year", "the year field takes effect; the Python program yacron2 1.2 ignored the year in schedules of this form", "")
+	if y := n.Get("year"); y != nil {
+		b.note(y.Pos, "schedule.year", "the year field takes effect; the Python program yacron2 1.2 ignored the year in schedules of this form", "")
 	}
 }
 
 // scheduleLine converts the mapping form to a line. Each value must be a single field, because others
 // would shift the following columns.
-func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
+func (b *jobBuilder) scheduleLine(n *Node) (string, bool) {
 	// The checker reports unknown keys.
-	ok := !slices.ContainsFunc(n.entries, func(e entry) bool { return !slices.Contains(scheduleFields, e.key) })
+	ok := !slices.ContainsFunc(n.Entries, func(e Entry) bool { return !slices.Contains(scheduleFields, e.Key) })
 	fields := make([]string, 0, len(scheduleFields))
 	for _, key := range scheduleFields {
-		v := n.get(key)
+		v := n.Get(key)
 		switch {
-		case v == nil && (key == "second" || key == "year" && n.get("second") == nil):
+		case v == nil && (key == "second" || key == "year" && n.Get("second") == nil):
 		case v == nil:
 			fields = append(fields, "*")
-		case v.kind != scalar:
+		case v.Kind != Scalar:
 			ok = false
-		case strings.TrimSpace(v.text) == "":
+		case strings.TrimSpace(v.Text) == "":
 			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
+			b.fail(v.Pos, "schedule."+key, Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
 			ok = false
-		case len(strings.Fields(v.text)) > 1:
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" must be a single field, not "+quote(v.text),
-				"separate several values with commas: "+strings.Join(strings.Fields(v.text), ","))
+		case len(strings.Fields(v.Text)) > 1:
+			b.fail(v.Pos, "schedule."+key, Spell(n, key)+" must be a single field, not "+quote(v.Text),
+				"separate several values with commas: "+strings.Join(strings.Fields(v.Text), ","))
 			ok = false
 		default:
-			fields = append(fields, strings.TrimSpace(v.text))
+			fields = append(fields, strings.TrimSpace(v.Text))
 		}
 	}
 	return strings.Join(fields, " "), ok
@@ -151,12 +151,12 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 const quotationMarks = `"'“”„‟‘’‚‛«»`
 
 // scheduleError reports a malformed schedule at the field that is wrong.
-func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
-	at, key := n.at(se.Offset), "schedule"
+func (b *jobBuilder) scheduleError(n *Node, text string, se *schedule.Error) {
+	at, key := n.At(se.Offset), "schedule"
 	message := se.Reason
 	for _, field := range scheduleFields {
-		if n.kind == mapping && plainWord(field) == plainWord(se.Field) {
-			at, key = cmp.Or(n.get(field), n).pos, "schedule."+field
+		if n.Kind == Mapping && plainWord(field) == plainWord(se.Field) {
+			at, key = cmp.Or(n.Get(field), n).Pos, "schedule."+field
 		}
 	}
 	if se.Field != "" {
@@ -167,7 +167,7 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 		message = what + ": " + message
 	}
 	hint := se.Hint
-	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.kind == scalar {
+	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.Kind == Scalar {
 		hint = "remove the quotes inside the value: write " + quote(trimmed)
 	}
 	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {

@@ -29,51 +29,51 @@ func Try(given []Given, host Host) (*jobspec.Job, Diagnostics) {
 	if l.ErrorCount() > 0 {
 		job = nil
 	}
-	return job, l.result(pos{})
+	return job, l.result(Pos{})
 }
 
 // trialJob checks the given keys and returns them as the mapping of a job.
-func trialJob(out *collector, given []Given) *node {
-	job, fields := mappingOf(pos{}), mappingOf(pos{})
+func trialJob(out *collector, given []Given) *Node {
+	job, fields := MappingOf(Pos{}), MappingOf(Pos{})
 	for _, g := range given {
 		// Each value is a separate source, so that an error can point into it. A schedule has no secret to scan for.
-		src := &source{name: g.Key, path: g.Key, text: []byte(g.Text), info: &sourceInfo{scanned: true}}
-		e := textEntry(g.Key, pos{src, 1, 1}, g.Text)
+		src := &Source{Name: g.Key, Path: g.Key, Text: []byte(g.Text), Info: &sourceInfo{scanned: true}}
+		e := TextEntry(g.Key, Pos{src, 1, 1}, g.Text)
 		switch {
-		case job.get(g.Key) != nil || fields.get(g.Key) != nil:
-			out.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")
+		case job.Get(g.Key) != nil || fields.Get(g.Key) != nil:
+			out.fail(e.Pos, g.Key, g.Key+" is given twice", "keep one of them")
 		case slices.Contains(scheduleFields, g.Key):
-			fields.pos = cmp.Or(fields.pos, e.pos)
-			fields.set(e)
+			fields.Pos = cmp.Or(fields.Pos, e.Pos)
+			fields.Set(e)
 		case slices.Contains(trialKeys, g.Key):
-			checker{out, e.pos.src, []step{{key: g.Key}}}.check(e.value, jobKeys.key(g.Key))
+			checker{out, e.Pos.Src, []step{{key: g.Key}}}.check(e.Value, jobKeys.key(g.Key))
 			if g.Key == "schedule" && strings.Contains(g.Text, ";") {
-				e.value = splitSchedules(e.value)
+				e.Value = splitSchedules(e.Value)
 			}
-			job.set(e)
+			job.Set(e)
 		default:
 			hint := "valid keys: " + andList(trialKeys) + ", or instead of schedule " + andList(scheduleFields)
-			out.fail(pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
+			out.fail(Pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
 	}
-	switch line := job.get("schedule"); {
-	case line != nil && len(fields.entries) > 0:
-		out.fail(fields.pos, fields.entries[0].key, fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
-	case len(fields.entries) > 0:
-		job.set(entry{"schedule", fields.pos, fields})
+	switch line := job.Get("schedule"); {
+	case line != nil && len(fields.Entries) > 0:
+		out.fail(fields.Pos, fields.Entries[0].Key, fields.Entries[0].Key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
+	case len(fields.Entries) > 0:
+		job.Set(Entry{"schedule", fields.Pos, fields})
 	case line == nil && out.ErrorCount() == 0:
-		out.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
+		out.fail(Pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
 	}
 	return job
 }
 
 // splitSchedules turns the text that the API shows for several schedules into their list.
-func splitSchedules(n *node) *node {
-	out, at := &node{kind: list, pos: n.pos}, n.pos
-	for _, part := range strings.SplitN(n.text, ";", schedule.MaxUnion+1) {
+func splitSchedules(n *Node) *Node {
+	out, at := &Node{Kind: List, Pos: n.Pos}, n.Pos
+	for _, part := range strings.SplitN(n.Text, ";", schedule.MaxUnion+1) {
 		text := strings.TrimSpace(part)
-		out.items = append(out.items, &node{pos: at.moved(strings.Index(part, text)), text: text})
-		at = at.moved(utf8.RuneCountInString(part) + 1)
+		out.Items = append(out.Items, &Node{Pos: at.Moved(strings.Index(part, text)), Text: text})
+		at = at.Moved(utf8.RuneCountInString(part) + 1)
 	}
 	return out
 }

@@ -121,7 +121,7 @@ type Doc struct {
 }
 
 func newField(name string, k valueKind) *field {
-	return &field{name: name, hclName: snakeCase(name), kind: k}
+	return &field{name: name, hclName: SnakeCase(name), kind: k}
 }
 
 func text(name string) *field     { return newField(name, textKind) }
@@ -265,7 +265,7 @@ func (f *field) alias(name string) *field {
 }
 
 // nestedAlias returns the path of the first key below f that other programs give this name, or "".
-func (f *field) nestedAlias(name string, d dialect) (found string) {
+func (f *field) nestedAlias(name string, d Dialect) (found string) {
 	f.visit(d, "", func(path string, k *field) {
 		if inner := k.alias(name); inner != nil && found == "" {
 			found = path + k.spelled(d) + "." + inner.spelled(d)
@@ -302,7 +302,7 @@ func (f *field) listElem() *field {
 var freeValue = anything("")
 
 // visit calls what for each key below f, with the path of its parent as files of the given language spell it.
-func (f *field) visit(d dialect, path string, what func(path string, k *field)) {
+func (f *field) visit(d Dialect, path string, what func(path string, k *field)) {
 	if f == nil || f.kind == secretKind {
 		return
 	}
@@ -310,7 +310,7 @@ func (f *field) visit(d dialect, path string, what func(path string, k *field)) 
 		what(path, k)
 		if k.kind == freeMapKind {
 			k.visit(d, path+k.spelled(d)+".NAME.", what)
-		} else if k.compound().nodeKind() != scalar {
+		} else if k.compound().nodeKind() != Scalar {
 			k.visit(d, path+k.spelled(d)+".", what)
 		}
 	}
@@ -322,20 +322,20 @@ func (f *field) visit(d dialect, path string, what func(path string, k *field)) 
 }
 
 // spelled returns the field's name as a file of the given language spells it.
-func (f *field) spelled(d dialect) string {
-	if d == hclDialect {
+func (f *field) spelled(d Dialect) string {
+	if d == HCL {
 		return f.hclName
 	}
 	return f.name
 }
 
 // spelledAll returns the names of keys as a file of the given language spells them.
-func spelledAll(keys []*field, d dialect) []string {
+func spelledAll(keys []*field, d Dialect) []string {
 	return lists.Map(keys, func(k *field) string { return k.spelled(d) })
 }
 
 // keyNames returns the offered keys of a mapping as a file of the given language spells them.
-func (f *field) keyNames(d dialect) []string { return spelledAll(f.offered(), d) }
+func (f *field) keyNames(d Dialect) []string { return spelledAll(f.offered(), d) }
 
 // noun returns the field's type for messages.
 func (f *field) noun() string {
@@ -365,7 +365,7 @@ func plural(list []string, one, many string) string {
 }
 
 // spelledKey returns the writable key that a file of the given language spells name, or nil.
-func (f *field) spelledKey(name string, d dialect) *field {
+func (f *field) spelledKey(name string, d Dialect) *field {
 	matches := func(k *field) bool { return k.spelled(d) == name }
 	if i := slices.IndexFunc(f.keys, matches); i >= 0 { // This common case needs no allocation.
 		return f.keys[i]

@@ -16,28 +16,28 @@ import (
 const maxPathLength = 128 << 10
 
 // writtenPath returns the value of an item of environment if the item sets PATH outside a crontab, and otherwise nil.
-func writtenPath(item *node) *node {
-	if item.str("key") != "PATH" || item.src == nil || item.src.dialect == crontabDialect {
+func writtenPath(item *Node) *Node {
+	if item.Str("key") != "PATH" || item.Src == nil || item.Src.Dialect == Crontab {
 		return nil
 	}
-	return item.get("value")
+	return item.Get("value")
 }
 
 // refersToPath reports whether an item of environment sets PATH to a value with $PATH.
-func refersToPath(item *node) bool { return jobspec.RefersToPath(textOr(writtenPath(item), "")) }
+func refersToPath(item *Node) bool { return jobspec.RefersToPath(textOr(writtenPath(item), "")) }
 
 // inheritPath replaces $PATH among the items own by the value in the items inherited. It replaces the item, and does
 // not change it.
-func inheritPath(inherited, own []*node) {
+func inheritPath(inherited, own []*Node) {
 	i := slices.IndexFunc(own, refersToPath)
 	if i < 0 {
 		return
 	}
 	for _, item := range slices.Backward(inherited) {
-		if below := writtenPath(item); below != nil && len(below.text) <= maxPathLength {
-			own[i] = own[i].clone()
-			value := own[i].find("value")
-			value.value = withText(value.value, jobspec.ExpandPath(value.value.text, below.text))
+		if below := writtenPath(item); below != nil && len(below.Text) <= maxPathLength {
+			own[i] = own[i].Clone()
+			value := own[i].Find("value")
+			value.Value = withText(value.Value, jobspec.ExpandPath(value.Value.Text, below.Text))
 			return
 		}
 	}
@@ -59,12 +59,12 @@ func pathOverFile(file, own []jobspec.EnvVar) {
 }
 
 // notePathReference records the use of $PATH in a value of environment, which earlier releases take literally.
-func (c checker) notePathReference(n *node) {
+func (c checker) notePathReference(n *Node) {
 	if c.out.olderRelease == "" {
 		return
 	}
-	if i := slices.IndexFunc(n.items, refersToPath); i >= 0 {
-		c.out.noteSetting("$PATH in PATH", n.items[i].pos, shortFormsSince)
+	if i := slices.IndexFunc(n.Items, refersToPath); i >= 0 {
+		c.out.noteSetting("$PATH in PATH", n.Items[i].Pos, shortFormsSince)
 	}
 }
 
@@ -77,10 +77,10 @@ func hasUnexpandedPath(name, value string) bool {
 }
 
 // noteUnexpandedPath notes such a variable among the items of environment. Crontabs have their own warning.
-func (b *jobBuilder) noteUnexpandedPath(items []*node) {
+func (b *jobBuilder) noteUnexpandedPath(items []*Node) {
 	for _, item := range items {
 		if hasUnexpandedPath("PATH", textOr(writtenPath(item), "")) {
-			b.add(item.pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the directories themselves", hidden: true})
+			b.add(item.Pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the directories themselves", hidden: true})
 		}
 	}
 }

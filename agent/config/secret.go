@@ -12,27 +12,27 @@ import (
 )
 
 // secretOf reads a secret block.
-func secretOf(n *node) Secret {
-	return Secret{Value: n.str("value"), FromFile: n.str("fromFile"), FromEnvVar: n.str("fromEnvVar")}
+func secretOf(n *Node) Secret {
+	return Secret{Value: n.Str("value"), FromFile: n.Str("fromFile"), FromEnvVar: n.Str("fromEnvVar")}
 }
 
 // secretSources returns the keys that give a secret a source, and the position of the last one.
-func secretSources(n *node) (keys []string, last pos) {
-	for _, e := range n.entries {
-		if isSecretSource(e.key) && e.value.text != "" {
-			keys, last = append(keys, spell(n, e.key)), e.pos
+func secretSources(n *Node) (keys []string, last Pos) {
+	for _, e := range n.Entries {
+		if IsSecretSource(e.Key) && e.Value.Text != "" {
+			keys, last = append(keys, Spell(n, e.Key)), e.Pos
 		}
 	}
 	return keys, last
 }
 
 // secrecyOf returns what an entry of environment says about its value.
-func secrecyOf(item *node) jobspec.Secrecy {
-	isSecret, stated := parseBool(item.str("secret"))
+func secrecyOf(item *Node) jobspec.Secrecy {
+	isSecret, stated := parseBool(item.Str("secret"))
 	switch {
 	case stated && !isSecret:
 		return jobspec.SecretNever
-	case stated, item.get("fromFile") != nil:
+	case stated, item.Get("fromFile") != nil:
 		return jobspec.SecretAlways
 	}
 	return jobspec.SecretByName
@@ -40,11 +40,11 @@ func secrecyOf(item *node) jobspec.Secrecy {
 
 // asVariable returns a mapping with the source of a value as a variable. Outside of environment, such a mapping
 // always stands for a secret.
-func asVariable(n *node) jobspec.EnvVar {
-	if n.get("key") == nil {
+func asVariable(n *Node) jobspec.EnvVar {
+	if n.Get("key") == nil {
 		return jobspec.EnvVar{Secrecy: jobspec.SecretAlways}
 	}
-	return jobspec.EnvVar{Key: n.str("key"), Value: n.str("value"), Secrecy: secrecyOf(n)}
+	return jobspec.EnvVar{Key: n.Str("key"), Value: n.Str("value"), Secrecy: secrecyOf(n)}
 }
 
 // isClearSecret reports whether a variable in a readable file justifies a warning.
@@ -57,21 +57,21 @@ func isClearSecret(v jobspec.EnvVar) bool {
 
 // hasClearSecretDefault is isClearSecret for a mapping that may be a parameter. A default that is too short to be
 // masked in output is often a placeholder.
-func hasClearSecretDefault(n *node) bool {
-	value := n.str("default")
-	if value == "" || len(n.get("values").elements()) > 0 {
+func hasClearSecretDefault(n *Node) bool {
+	value := n.Str("default")
+	if value == "" || len(n.Get("values").Elements()) > 0 {
 		return false
 	}
-	return len(run.LongEnoughToMask(sensitive.ClearParts(n.str("name"), value))) > 0
+	return len(run.LongEnoughToMask(sensitive.ClearParts(n.Str("name"), value))) > 0
 }
 
 // literalSecret returns the secret that is written in a mapping of the form f, or nil.
-func literalSecret(n *node, f *field) *node {
+func literalSecret(n *Node, f *field) *Node {
 	switch {
-	case f.key("value") != nil && n.str("value") != "" && isClearSecret(asVariable(n)):
-		return n.get("value")
+	case f.key("value") != nil && n.Str("value") != "" && isClearSecret(asVariable(n)):
+		return n.Get("value")
 	case hasClearSecretDefault(n):
-		return n.get("default")
+		return n.Get("default")
 	}
 	return nil
 }
@@ -93,23 +93,23 @@ func isBasicVariable(name string) bool {
 
 // secretVariables returns the sorted names of the agent's variables that other accounts do not inherit: those
 // referenced with fromEnvVar, and the CLI's token. sources has those that are read as secrets.
-func secretVariables(jobs []rawJob, top *node) (all []string, sources map[string]jobspec.Secrecy) {
+func secretVariables(jobs []rawJob, top *Node) (all []string, sources map[string]jobspec.Secrecy) {
 	names := map[string]jobspec.Secrecy{"YACRON2_HTTP_TOKEN": jobspec.SecretByName}
-	visit := func(n *node) bool {
-		name := n.str("fromEnvVar")
+	visit := func(n *Node) bool {
+		name := n.Str("fromEnvVar")
 		if name != "" && !isBasicVariable(name) && secrecyOf(n) != jobspec.SecretNever {
 			names[name] = sourceSecrecy(asVariable(n), names[name])
 		}
-		return !n.repeated
+		return !n.Repeated
 	}
-	visited := map[*node]bool{} // defaults are shared by many jobs
+	visited := map[*Node]bool{} // defaults are shared by many jobs
 	for _, j := range jobs {
-		if j.own.each(visit); !visited[j.defaults] {
+		if j.own.Each(visit); !visited[j.defaults] {
 			visited[j.defaults] = true
-			j.defaults.each(visit)
+			j.defaults.Each(visit)
 		}
 	}
-	top.each(visit)
+	top.Each(visit)
 	all = slices.Sorted(maps.Keys(names))
 	for name, secrecy := range names {
 		if secrecy == jobspec.SecretByName {

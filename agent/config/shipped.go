@@ -45,18 +45,18 @@ type shippedName struct {
 
 // shippedItem identifies a path or pattern in the key script or files, which many jobs can have.
 type shippedItem struct {
-	in         *source
+	in         *Source
 	root, text string
 }
 
 // itemOf identifies a path or pattern. job is the file that defines the job.
-func itemOf(job *source, n *node) shippedItem { return shippedItem{n.src, infoOf(job).root, n.text} }
+func itemOf(job *Source, n *Node) shippedItem { return shippedItem{n.Src, infoOf(job).root, n.Text} }
 
 // Error makes a fileProblem an error, so that the functions that read files can return it.
 func (p *fileProblem) Error() string { return p.message }
 
 // named returns the file that a value refers to. job is the file that defines the job. The error is a *fileProblem.
-func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error) {
+func (s *shipper) named(job *Source, n *Node, key string) (*jobfiles.File, error) {
 	if err := s.refused[itemOf(job, n)]; err != nil {
 		return nil, problemWith(n, key, err)
 	}
@@ -68,13 +68,13 @@ func (s *shipper) named(job *source, n *node, key string) (*jobfiles.File, error
 }
 
 // listed returns the files that a list of paths and patterns refers to. The error is a *fileProblem.
-func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
+func (s *shipper) listed(job *Source, list *Node) ([]*jobfiles.File, error) {
 	var all []*jobfiles.File
 	for _, item := range pathsIn(list) {
 		files, err := s.ofItem(job, item)
 		if first, failed := errors.AsType[*fileProblem](err); failed {
 			problem := *first // It may have the position of a different job's item.
-			problem.at = item.pos
+			problem.at = item.Pos
 			return nil, &problem
 		}
 		all = append(all, files...)
@@ -83,27 +83,27 @@ func (s *shipper) listed(job *source, list *node) ([]*jobfiles.File, error) {
 }
 
 // pathsIn returns the well-formed items of the key files. list may be nil.
-func pathsIn(list *node) []*node {
-	return slices.DeleteFunc(slices.Clone(list.elements()), func(item *node) bool { return item.bad || item.kind != scalar })
+func pathsIn(list *Node) []*Node {
+	return slices.DeleteFunc(slices.Clone(list.Elements()), func(item *Node) bool { return item.Bad || item.Kind != Scalar })
 }
 
 // ofItem is matching, with one result for all jobs that have the same path or pattern.
-func (s *shipper) ofItem(job *source, item *node) ([]*jobfiles.File, error) {
+func (s *shipper) ofItem(job *Source, item *Node) ([]*jobfiles.File, error) {
 	return s.items.get(itemOf(job, item), func(shippedItem) ([]*jobfiles.File, error) {
 		return s.matching(job, item)
 	})
 }
 
 // expanded returns the paths that a pattern matches. It lists the directories only once.
-func (s *shipper) expanded(job *source, pattern *node) ([]string, error) {
+func (s *shipper) expanded(job *Source, pattern *Node) ([]string, error) {
 	return s.matches.get(itemOf(job, pattern), func(shippedItem) ([]string, error) {
 		return s.expand(pattern, isHidden)
 	})
 }
 
 // matching returns the files of one path or pattern.
-func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err error) {
-	if _, err := nameOf(job, item); err != nil || !isPattern(item.text) {
+func (s *shipper) matching(job *Source, item *Node) (files []*jobfiles.File, err error) {
+	if _, err := nameOf(job, item); err != nil || !isPattern(item.Text) {
 		f, err := s.named(job, item, "files")
 		return []*jobfiles.File{f}, err
 	}
@@ -112,8 +112,8 @@ func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err
 	}
 	matches, err := s.expanded(job, item)
 	if err != nil {
-		problem := &fileProblem{at: item.pos, key: "files", message: quote(item.text) + ": " + err.Error()}
-		if strings.Contains(item.text, "**") {
+		problem := &fileProblem{at: item.Pos, key: "files", message: quote(item.Text) + ": " + err.Error()}
+		if strings.Contains(item.Text, "**") {
 			problem.hint = "use one * for each directory level, as in [lib/*.py, lib/*/*.py]"
 		}
 		return nil, problem
@@ -129,7 +129,7 @@ func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err
 		}
 	}
 	if len(files) == 0 {
-		return nil, &fileProblem{item.pos, "files", "no file matches " + quote(item.text),
+		return nil, &fileProblem{item.Pos, "files", "no file matches " + quote(item.Text),
 			"the pattern is relative to this file's directory, and skips directories and hidden files"}
 	}
 	return files, nil
@@ -138,8 +138,8 @@ func (s *shipper) matching(job *source, item *node) (files []*jobfiles.File, err
 func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
 
 // problemWith explains why the file that a value names cannot be used.
-func problemWith(n *node, key string, err error) *fileProblem {
-	p := &fileProblem{at: n.pos, key: key, message: "cannot use " + quote(sensitive.WithoutLogin(n.text)) + ": " + reason(err)}
+func problemWith(n *Node, key string, err error) *fileProblem {
+	p := &fileProblem{at: n.Pos, key: key, message: "cannot use " + quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err)}
 	writable, isWritable := errors.AsType[writableError](err)
 	switch {
 	case isWritable:
@@ -149,8 +149,8 @@ func problemWith(n *node, key string, err error) *fileProblem {
 	case errors.Is(err, ErrBundleSize):
 		p.hint = "the limit is for the files of all jobs together: install large or numerous files on the nodes in some other way"
 	case errors.Is(err, errIsDirectory) && key == "files":
-		p.hint = "name the files in it with a pattern, such as " + strings.TrimSuffix(n.text, "/") + "/*"
-	case errors.Is(err, fs.ErrNotExist) && key == "script" && strings.ContainsAny(n.text, " \n"):
+		p.hint = "name the files in it with a pattern, such as " + strings.TrimSuffix(n.Text, "/") + "/*"
+	case errors.Is(err, fs.ErrNotExist) && key == "script" && strings.ContainsAny(n.Text, " \n"):
 		p.hint = "script names a file: write its arguments as a list, such as [export.sh, --full], or put a command line into command"
 	case errors.Is(err, fs.ErrNotExist):
 		p.hint = "the path is relative to this file's directory"
@@ -159,7 +159,7 @@ func problemWith(n *node, key string, err error) *fileProblem {
 }
 
 // file reads the file that a value refers to.
-func (s *shipper) file(job *source, n *node) (*jobfiles.File, error) {
+func (s *shipper) file(job *Source, n *Node) (*jobfiles.File, error) {
 	name, err := nameOf(job, n)
 	if err != nil {
 		return nil, err

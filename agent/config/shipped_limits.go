@@ -110,7 +110,7 @@ func (s *shipper) enforceLimits(jobs []rawJob) {
 func (s *shipper) demands(jobs []rawJob) (all []demand) {
 	seen := map[shippedItem]bool{}
 	for _, r := range jobs {
-		job := r.own.src
+		job := r.own.Src
 		if job == nil || bundleOf(job) != nil { // A Bundle has its own limits.
 			continue
 		}
@@ -127,25 +127,25 @@ func (s *shipper) demands(jobs []rawJob) (all []demand) {
 }
 
 // shippedPaths returns the paths and patterns in the job's keys files and script.
-func (r *rawJob) shippedPaths() []*node {
-	paths := pathsIn(cmp.Or(r.own.get("files"), r.defaults.get("files")))
-	script := r.own.get("script")
-	if len(script.elements()) > 0 {
-		script = script.items[0]
+func (r *rawJob) shippedPaths() []*Node {
+	paths := pathsIn(cmp.Or(r.own.Get("files"), r.defaults.Get("files")))
+	script := r.own.Get("script")
+	if len(script.Elements()) > 0 {
+		script = script.Items[0]
 	}
-	if script.is(scalar) {
+	if script.Is(Scalar) {
 		paths = append(paths, script)
 	}
 	return paths
 }
 
 // sizes returns the host's files that a path or pattern refers to. It ignores errors, which are reported when the files are read.
-func (s *shipper) sizes(job *source, item *node) (files []sizedFile) {
+func (s *shipper) sizes(job *Source, item *Node) (files []sizedFile) {
 	if _, err := nameOf(job, item); err != nil {
 		return nil
 	}
-	paths := []string{item.text}
-	if isPattern(item.text) {
+	paths := []string{item.Text}
+	if isPattern(item.Text) {
 		paths, _ = s.expanded(job, item)
 	}
 	for _, text := range paths {

@@ -7,8 +7,8 @@ import (
 
 // refuseMatchedSecrets refuses a private key or a file of variables that the job gets only because a pattern matches it.
 // The job keeps its files, so that a node that disables the job still has the job-set ID of the other nodes.
-func (b *jobBuilder) refuseMatchedSecrets(script, list *node) {
-	job := b.own.src
+func (b *jobBuilder) refuseMatchedSecrets(script, list *Node) {
+	job := b.own.Src
 	isStoredVersion := bundleOf(job) != nil && bundleOf(job).dirs == nil
 	if isStoredVersion || b.disk.replay {
 		return
@@ -23,11 +23,11 @@ func (b *jobBuilder) refuseMatchedSecrets(script, list *node) {
 
 // matchedSecrets returns the problem with the first pattern that matches secrets which the job does not name, or nil.
 // The job's files have been read. script may be nil.
-func (s *shipper) matchedSecrets(job *source, script, list *node) *fileProblem {
+func (s *shipper) matchedSecrets(job *Source, script, list *Node) *fileProblem {
 	named := map[string]bool{}
-	var patterns []*node
+	var patterns []*Node
 	for _, item := range pathsIn(list) {
-		if isPattern(item.text) {
+		if isPattern(item.Text) {
 			patterns = append(patterns, item)
 			continue
 		}
@@ -48,8 +48,8 @@ func (s *shipper) matchedSecrets(job *source, script, list *node) *fileProblem {
 			}
 		}
 		if len(secrets) > 0 {
-			return &fileProblem{at: pattern.pos, key: "files",
-				message: quote(pattern.text) + " matches a private key or an .env file: " + firstFew(secrets),
+			return &fileProblem{at: pattern.Pos, key: "files",
+				message: quote(pattern.Text) + " matches a private key or an .env file: " + firstFew(secrets),
 				hint:    "narrow the pattern, or name the file in files if it is meant to be deployed with the job"}
 		}
 	}

@@ -40,7 +40,7 @@ func shortKeysOf(parent *field) (fields []*field) {
 			continue
 		}
 		f := *long
-		f.name, f.hclName, f.since = row.name, snakeCase(row.name), shortFormsSince
+		f.name, f.hclName, f.since = row.name, SnakeCase(row.name), shortFormsSince
 		f.long, f.longPath = long, path
 		f.asWritten = &ShortKey{Name: row.name, LongPath: path}
 		f.aliases = append([]string{long.name}, long.aliases...)
@@ -109,25 +109,25 @@ func withNotify(path string) string {
 
 // withLongKeys returns a value of the field f in which the long keys replace the short ones. It reports a setting that
 // has both spellings.
-func (c checker) withLongKeys(n *node, f *field) *node {
-	if f == nil || n.kind == scalar || n.bad || n.repeated {
+func (c checker) withLongKeys(n *Node, f *field) *Node {
+	if f == nil || n.Kind == Scalar || n.Bad || n.Repeated {
 		return n
 	}
-	n = withChildren(n, f, func(at step, child *node, k *field) *node { return c.at(at).withLongKeys(child, k) })
-	isShort := func(e entry) bool { return f.key(e.key) == nil && f.writtenKey(e.key) != nil }
-	if len(f.short) == 0 || !slices.ContainsFunc(n.entries, isShort) {
+	n = withChildren(n, f, func(at step, child *Node, k *field) *Node { return c.at(at).withLongKeys(child, k) })
+	isShort := func(e Entry) bool { return f.key(e.Key) == nil && f.writtenKey(e.Key) != nil }
+	if len(f.short) == 0 || !slices.ContainsFunc(n.Entries, isShort) {
 		return n
 	}
-	out := n.clone()
-	out.entries = slices.DeleteFunc(out.entries, isShort)
-	for _, e := range n.entries {
+	out := n.Clone()
+	out.Entries = slices.DeleteFunc(out.Entries, isShort)
+	for _, e := range n.Entries {
 		if !isShort(e) {
 			continue
 		}
-		k := f.writtenKey(e.key)
-		if other := out.descendant(k.longPath); other != nil {
-			long := c.src.spell(strings.Join(k.longPath, "."))
-			c.at(step{key: e.key}).fail(e.pos, c.name(k)+" is the short name of "+long+", which is already set at "+fileLine(other.pos), "keep one of the two")
+		k := f.writtenKey(e.Key)
+		if other := out.Descendant(k.longPath); other != nil {
+			long := c.src.Spell(strings.Join(k.longPath, "."))
+			c.at(step{key: e.Key}).fail(e.Pos, c.name(k)+" is the short name of "+long+", which is already set at "+fileLine(other.Pos), "keep one of the two")
 			continue
 		}
 		setBelow(out, longEntry(e, k))
@@ -136,29 +136,29 @@ func (c checker) withLongKeys(n *node, f *field) *node {
 }
 
 // longEntry returns the entry that an entry with the short key k stands for.
-func longEntry(short entry, k *field) entry {
-	value := *short.value
-	if i := slices.Index(k.enum, value.text); i >= 0 {
-		value.text = k.long.enum[i]
+func longEntry(short Entry, k *field) Entry {
+	value := *short.Value
+	if i := slices.Index(k.enum, value.Text); i >= 0 {
+		value.Text = k.long.enum[i]
 	}
-	e := entry{k.long.name, short.pos, &value}
-	e.value.writtenAs = k.asWritten
+	e := Entry{k.long.name, short.Pos, &value}
+	e.Value.WrittenAs = k.asWritten
 	for _, parent := range slices.Backward(k.longPath[:len(k.longPath)-1]) {
-		e = entry{parent, short.pos, mappingOf(short.pos, e)}
-		e.value.writtenAs = k.asWritten
+		e = Entry{parent, short.Pos, MappingOf(short.Pos, e)}
+		e.Value.WrittenAs = k.asWritten
 	}
 	return e
 }
 
 // setBelow adds the result of longEntry to a mapping that is not shared yet. It keeps the other keys along the path.
-func setBelow(n *node, e entry) {
-	old := n.find(e.key)
+func setBelow(n *Node, e Entry) {
+	old := n.Find(e.Key)
 	switch {
 	case old == nil:
-		n.entries = append(n.entries, e)
-	case old.value.kind == mapping: // The checker reports any other value.
-		old.value = old.value.clone()
-		setBelow(old.value, e.value.entries[0])
+		n.Entries = append(n.Entries, e)
+	case old.Value.Kind == Mapping: // The checker reports any other value.
+		old.Value = old.Value.Clone()
+		setBelow(old.Value, e.Value.Entries[0])
 	}
 }
 
@@ -167,16 +167,16 @@ func setBelow(n *node, e entry) {
 const firstRetryDelay = "30"
 
 // retryDefaults is the lowest layer of defaults for such a job.
-var retryDefaults = mappingOf(pos{}, entry{key: "onFailure", value: mappingOf(pos{},
-	entry{key: "retry", value: mappingOf(pos{}, textEntry("initialDelay", pos{}, firstRetryDelay))},
+var retryDefaults = MappingOf(Pos{}, Entry{Key: "onFailure", Value: MappingOf(Pos{},
+	Entry{Key: "retry", Value: MappingOf(Pos{}, TextEntry("initialDelay", Pos{}, firstRetryDelay))},
 )})
 
 // settings returns the keys of a job, merged with its defaults. It uses the empty buffer as mergedIn does.
-func (r *rawJob) settings(buffer []entry) *node {
+func (r *rawJob) settings(buffer []Entry) *Node {
 	all := mergedIn(buffer, r.defaults, r.own, jobKeys)
-	retry := all.get("onFailure").get("retry")
-	limit := retry.get("maximumRetries")
-	if count, _ := intOf(limit); count != 0 && limit.isShort() && retry.get("initialDelay") == nil {
+	retry := all.Get("onFailure").Get("retry")
+	limit := retry.Get("maximumRetries")
+	if count, _ := intOf(limit); count != 0 && limit.IsShort() && retry.Get("initialDelay") == nil {
 		return merged(retryDefaults, all, jobKeys)
 	}
 	return all

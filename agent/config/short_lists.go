@@ -7,98 +7,98 @@ import (
 
 // listed returns n with the full form in place of each short form of a value: a single scalar or secret for a list, a
 // mapping for the list of variables, a string for a secret, and a URL for a receiver.
-func listed(n *node, f *field) *node {
-	if f == nil || n.bad || n.repeated {
+func listed(n *Node, f *field) *Node {
+	if f == nil || n.Bad || n.Repeated {
 		return n
 	}
-	hasText := n.kind == scalar && n.text != "" && !n.null
+	hasText := n.Kind == Scalar && n.Text != "" && !n.Null
 	switch {
 	case f.bare != nil && (hasText || isBareValue(n, f)):
 		return shortMapping(f.bare.name, listed(n, f.bare))
 	case f.plain && hasText:
 		return shortMapping("value", n)
-	case f.listsSecrets() && (hasText || n.kind == mapping):
-		return &node{kind: list, pos: n.pos, items: []*node{listed(n, f.elem)}}
-	case n.kind == scalar && f.takesScalar() && !mayMeanList(n.text):
-		return &node{kind: list, pos: n.pos, items: []*node{n}}
-	case f.pairs && n.kind == mapping && !lacksDash(n):
-		return pairsOf(n)
+	case f.listsSecrets() && (hasText || n.Kind == Mapping):
+		return &Node{Kind: List, Pos: n.Pos, Items: []*Node{listed(n, f.elem)}}
+	case n.Kind == Scalar && f.takesScalar() && !mayMeanList(n.Text):
+		return &Node{Kind: List, Pos: n.Pos, Items: []*Node{n}}
+	case f.pairs && n.Kind == Mapping && !lacksDash(n):
+		return PairsOf(n)
 	}
-	return withChildren(n, f, func(_ step, child *node, k *field) *node { return listed(child, k) })
+	return withChildren(n, f, func(_ step, child *Node, k *field) *Node { return listed(child, k) })
 }
 
 // withChildren returns n, a value of the field f, with the results of rewrite in place of its items and values. rewrite
 // gets a nil field for an unknown key. n is copied if it changes, because YAML anchors may share it.
-func withChildren(n *node, f *field, rewrite func(at step, child *node, k *field) *node) *node {
+func withChildren(n *Node, f *field, rewrite func(at step, child *Node, k *field) *Node) *Node {
 	out := n
-	for i, item := range n.items {
+	for i, item := range n.Items {
 		if v := rewrite(step{entry: i + 1}, item, f.elem); v != item {
 			if out == n {
-				out = n.clone()
+				out = n.Clone()
 			}
-			out.items[i] = v
+			out.Items[i] = v
 		}
 	}
-	for i, e := range n.entries {
-		if v := rewrite(step{key: e.key}, e.value, f.compound().writtenKey(e.key)); v != e.value {
+	for i, e := range n.Entries {
+		if v := rewrite(step{key: e.Key}, e.Value, f.compound().writtenKey(e.Key)); v != e.Value {
 			if out == n {
-				out = n.clone()
+				out = n.Clone()
 			}
-			out.entries[i].value = v
+			out.Entries[i].Value = v
 		}
 	}
 	return out
 }
 
 // shortMapping returns the mapping with one key that a value stands for.
-func shortMapping(key string, value *node) *node {
-	out := mappingOf(value.pos, entry{key, value.pos, value})
-	out.shortValue = true
+func shortMapping(key string, value *Node) *Node {
+	out := MappingOf(value.Pos, Entry{key, value.Pos, value})
+	out.ShortValue = true
 	return out
 }
 
 // isBareValue reports whether a list or a mapping that is written for f is the value of f.bare.
-func isBareValue(n *node, f *field) bool {
-	if n.kind == list {
+func isBareValue(n *Node, f *field) bool {
+	if n.Kind == List {
 		return f.bare.kind == listKind
 	}
-	isOwnKey := func(e entry) bool { return f.key(e.key) != nil }
-	return slices.ContainsFunc(n.entries, isSourceEntry) && !slices.ContainsFunc(n.entries, isOwnKey)
+	isOwnKey := func(e Entry) bool { return f.key(e.Key) != nil }
+	return slices.ContainsFunc(n.Entries, IsSourceEntry) && !slices.ContainsFunc(n.Entries, isOwnKey)
 }
 
 // jobList returns the list that a mapping of jobs stands for, in the order of the file.
-func (c checker) jobList(n *node) *node {
-	out := &node{kind: list, pos: n.pos, items: make([]*node, 0, len(n.entries))}
-	if n.get("name").is(scalar) || n.get("command").is(scalar) {
-		c.fail(n.pos, "jobs has the keys of a single job", "write the job's name as a key, and indent its other keys below that name")
+func (c checker) jobList(n *Node) *Node {
+	out := &Node{Kind: List, Pos: n.Pos, Items: make([]*Node, 0, len(n.Entries))}
+	if n.Get("name").Is(Scalar) || n.Get("command").Is(Scalar) {
+		c.fail(n.Pos, "jobs has the keys of a single job", "write the job's name as a key, and indent its other keys below that name")
 		return out
 	}
-	c.out.noteSetting("jobs as a mapping", n.pos, shortFormsSince)
-	for _, e := range n.entries {
-		job := c.at(step{key: e.key})
-		if e.value.bad {
+	c.out.noteSetting("jobs as a mapping", n.Pos, shortFormsSince)
+	for _, e := range n.Entries {
+		job := c.at(step{key: e.Key})
+		if e.Value.Bad {
 			continue
 		}
-		if e.value.kind != mapping {
-			job.fail(e.value.pos, "a job must be a mapping, not "+describeOrNothing(e.value), "indent schedule and command below the job's name")
+		if e.Value.Kind != Mapping {
+			job.fail(e.Value.Pos, "a job must be a mapping, not "+describeOrNothing(e.Value), "indent schedule and command below the job's name")
 			continue
 		}
-		item := mappingOf(e.pos, textEntry("name", e.pos, e.key))
-		for _, own := range e.value.entries {
-			if own.key == "name" {
-				job.fail(own.pos, "this job already has a name, which is its key in jobs", "remove name")
+		item := MappingOf(e.Pos, TextEntry("name", e.Pos, e.Key))
+		for _, own := range e.Value.Entries {
+			if own.Key == "name" {
+				job.fail(own.Pos, "this job already has a name, which is its key in jobs", "remove name")
 				continue
 			}
-			item.entries = append(item.entries, own)
+			item.Entries = append(item.Entries, own)
 		}
-		out.items = append(out.items, item)
+		out.Items = append(out.Items, item)
 	}
 	return out
 }
 
 // takesScalar reports whether the field is a list for which one scalar may be written.
 func (f *field) takesScalar() bool {
-	return f.kind == listKind && f.elem.kind != anyKind && f.elem.nodeKind() == scalar
+	return f.kind == listKind && f.elem.kind != anyKind && f.elem.nodeKind() == Scalar
 }
 
 // listsSecrets reports whether the field is a list of secrets, for which one secret may be written.
@@ -111,6 +111,6 @@ func mayMeanList(text string) bool {
 
 // lacksDash reports whether a mapping of variables is probably one entry of their list, such as {key: A, value: b}.
 // The checker refuses it.
-func lacksDash(n *node) bool {
-	return n.get("key") != nil && slices.ContainsFunc(n.entries, isSourceEntry)
+func lacksDash(n *Node) bool {
+	return n.Get("key") != nil && slices.ContainsFunc(n.Entries, IsSourceEntry)
 }

@@ -11,6 +11,6 @@ func TestSnakeCase(t *testing.T) {
 		"captureStdout": "capture_stdout", "sessionTTL": "session_ttl", "fromEnvVar": "from_env_var", "env_file": "env_file", "ui": "ui",
 		"maxSizeMB": "max_size_mb", "dayOfMonth": "day_of_month", "apiServer": "api_server",
 	} {
-		assert.Equal(t, want, snakeCase(name), "snakeCase(%q)", name)
+		assert.Equal(t, want, SnakeCase(name), "snakeCase(%q)", name)
 	}
 }

@@ -8,39 +8,39 @@ import (
 	"unicode/utf8"
 )
 
-// source is one file that was read.
-type source struct {
-	name    string // for messages: the path as given or included
-	path    string // absolute, cleaned; the identity of the file in include chains
-	text    []byte
-	dialect dialect
-	info    any // what the reader of the file wants to find again from a position; this package does not use it
+// Source is one file that was read.
+type Source struct {
+	Name    string // for messages: the path as given or included
+	Path    string // absolute, cleaned; the identity of the file in include chains
+	Text    []byte
+	Dialect Dialect
+	Info    any // what the reader of the file wants to find again from a position; this package does not use it
 
 	starts       []int // offsets of the lines, computed when first needed
 	lastOffset   int   // argument of the last call of position
-	lastPosition pos   // and its result
+	lastPosition Pos   // and its result
 }
 
-// dialect is the language of a file.
-type dialect uint8
+// Dialect is the language of a file.
+type Dialect uint8
 
 // The languages.
 const (
-	yamlDialect dialect = iota
-	hclDialect
-	crontabDialect
+	YAML Dialect = iota
+	HCL
+	Crontab
 )
 
-// spell returns a key as the file spells it.
-func (s *source) spell(key string) string {
-	if s.dialect == hclDialect {
-		return snakeCase(key)
+// Spell returns a key as the file spells it.
+func (s *Source) Spell(key string) string {
+	if s.Dialect == HCL {
+		return SnakeCase(key)
 	}
 	return key
 }
 
-// snakeCase turns camelCase into snake_case; sessionTTL becomes session_ttl.
-func snakeCase(name string) string {
+// SnakeCase turns camelCase into snake_case; sessionTTL becomes session_ttl.
+func SnakeCase(name string) string {
 	var b strings.Builder
 	runes := []rune(name)
 	for i, r := range runes {
@@ -55,9 +55,9 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
-// unixLines turns carriage returns that end a line on their own, as old editors and Excel
+// UnixLines turns carriage returns that end a line on their own, as old editors and Excel
 // for Mac write them, into newlines. Those before a newline stay.
-func unixLines(text []byte) []byte {
+func UnixLines(text []byte) []byte {
 	if !bytes.Contains(text, []byte("\r")) {
 		return text
 	}
@@ -75,14 +75,14 @@ func unixLines(text []byte) []byte {
 	return out
 }
 
-// maxLineText is the number of bytes of a line that diagnostics examine.
-const maxLineText = 64 << 10
+// MaxLineText is the number of bytes of a line that diagnostics examine.
+const MaxLineText = 64 << 10
 
 // lineStarts returns the offset of each line.
-func (s *source) lineStarts() []int {
+func (s *Source) lineStarts() []int {
 	if s.starts == nil {
 		s.starts = []int{0}
-		for i, c := range s.text {
+		for i, c := range s.Text {
 			if c == '\n' {
 				s.starts = append(s.starts, i+1)
 			}
@@ -91,46 +91,46 @@ func (s *source) lineStarts() []int {
 	return s.starts
 }
 
-// lineStart returns the offset of a line that the file has; lines count from 1.
-func (s *source) lineStart(n int) int { return s.lineStarts()[n-1] }
+// LineStart returns the offset of a line that the file has; lines count from 1.
+func (s *Source) LineStart(n int) int { return s.lineStarts()[n-1] }
 
-// line returns the text of a line without its end; lines count from 1.
-func (s *source) line(n int) string {
+// Line returns the text of a line without its end; lines count from 1.
+func (s *Source) Line(n int) string {
 	if n < 1 || n > len(s.lineStarts()) {
 		return ""
 	}
-	from, to := s.starts[n-1], len(s.text)
+	from, to := s.starts[n-1], len(s.Text)
 	if n < len(s.starts) {
 		to = s.starts[n] - 1
 	}
-	line := s.text[from:min(to, from+maxLineText)]
+	line := s.Text[from:min(to, from+MaxLineText)]
 	return string(bytes.TrimSuffix(line, []byte("\r")))
 }
 
-// position returns the position of a byte offset.
-func (s *source) position(offset int) pos {
+// Position returns the position of a byte offset.
+func (s *Source) Position(offset int) Pos {
 	n, _ := slices.BinarySearch(s.lineStarts(), offset+1)
-	from, at := s.starts[n-1], pos{s, int32(n), 1}
-	if s.lastPosition.line == at.line { // a long line is not counted from its start for each value
+	from, at := s.starts[n-1], Pos{s, int32(n), 1}
+	if s.lastPosition.Line == at.Line { // a long line is not counted from its start for each value
 		from, at = s.lastOffset, s.lastPosition
 	}
 	if from <= offset {
-		at = at.moved(utf8.RuneCount(s.text[from:offset]))
+		at = at.Moved(utf8.RuneCount(s.Text[from:offset]))
 	} else {
-		at = at.moved(-utf8.RuneCount(s.text[offset:from]))
+		at = at.Moved(-utf8.RuneCount(s.Text[offset:from]))
 	}
 	s.lastOffset, s.lastPosition = offset, at
 	return at
 }
 
-// rest returns the text from a position to the end of its line.
-func (p pos) rest() string {
-	if p.src == nil || p.column > maxLineText {
+// Rest returns the text from a position to the end of its line.
+func (p Pos) Rest() string {
+	if p.Src == nil || p.Column > MaxLineText {
 		return ""
 	}
-	line := p.src.line(int(p.line))
+	line := p.Src.Line(int(p.Line))
 	for i := range line {
-		if p.column--; p.column == 0 {
+		if p.Column--; p.Column == 0 {
 			return line[i:]
 		}
 	}

@@ -14,42 +14,42 @@ type sourceInfo struct {
 	bundle *Bundle // nil: the file is not part of one
 
 	public   bool // all users on this machine can read the file
-	secretAt pos  // a secret in a public file; line 0: none
+	secretAt Pos  // a secret in a public file; line 0: none
 
 	hidden  []span // the parts that diagnostics must not show; computed when first needed
 	scanned bool   // hidden has been computed
 }
 
 // infoOf returns the sourceInfo of a file. It attaches an empty one if the file has none yet.
-func infoOf(src *source) *sourceInfo {
-	if src.info == nil {
-		src.info = &sourceInfo{}
+func infoOf(src *Source) *sourceInfo {
+	if src.Info == nil {
+		src.Info = &sourceInfo{}
 	}
-	return src.info.(*sourceInfo)
+	return src.Info.(*sourceInfo)
 }
 
 // bundleOf returns the Bundle that contains a file, or nil.
-func bundleOf(src *source) *Bundle { return infoOf(src).bundle }
+func bundleOf(src *Source) *Bundle { return infoOf(src).bundle }
 
 var errOutside = errors.New("it is not within the configuration directory")
 
 // nameOf returns the path that a value refers to, relative to the configuration directory of s and with slashes.
-func nameOf(s *source, n *node) (string, error) {
-	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
+func nameOf(s *Source, n *Node) (string, error) {
+	name := path.Join(path.Dir(strings.TrimPrefix(n.Src.Path, bundledPath)), n.Text)
 	if bundleOf(s) == nil {
-		name, _ = filepath.Rel(infoOf(s).root, absolute(n.path())) // After an error, the name is not valid.
+		name, _ = filepath.Rel(infoOf(s).root, absolute(n.Path())) // After an error, the name is not valid.
 		name = filepath.ToSlash(name)
 	}
-	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
+	if path.IsAbs(n.Text) || filepath.IsAbs(n.Text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
 		return "", errOutside
 	}
 	return name, nil
 }
 
 // rootOf returns sourceInfo.root for a file of the host. include is the value that names the file, if any.
-func rootOf(path string, include *node) string {
-	if include != nil && isBelow(infoOf(include.src).root, path) {
-		return infoOf(include.src).root
+func rootOf(path string, include *Node) string {
+	if include != nil && isBelow(infoOf(include.Src).root, path) {
+		return infoOf(include.Src).root
 	}
 	return filepath.Dir(path)
 }

@@ -17,12 +17,12 @@ func (b *jobBuilder) splay() {
 	}
 	refuse := func(message, hint string) {
 		j.Splay = 0
-		if n := b.own.get("splay"); n != nil {
-			b.fail(n.pos, "splay", message, hint)
+		if n := b.own.Get("splay"); n != nil {
+			b.fail(n.Pos, "splay", message, hint)
 		}
 	}
 	switch {
-	case b.own.get("after") != nil:
+	case b.own.Get("after") != nil:
 		refuse("a job with after cannot have splay", "set splay for the first job of the chain")
 	case j.ClusterPolicy != election.EveryNode:
 		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of these policies, or remove splay")
@@ -31,7 +31,7 @@ func (b *jobBuilder) splay() {
 		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
 	case j.Splay > shortestInterval(j.Schedule): // Each delay is below Splay.
 		interval := timetext.FormatDuration(shortestInterval(j.Schedule))
-		b.fail(b.all.get("splay").pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
+		b.fail(b.all.Get("splay").Pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
 			"set a shorter splay for this job")
 	}
 }

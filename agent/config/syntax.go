@@ -15,12 +15,12 @@ const (
 var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", maxDepth)
 
 // checkText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
-func checkText(src *source) Diagnostics {
-	text, valid := src.text, src.dialect == crontabDialect || utf8.Valid(src.text)
+func checkText(src *Source) Diagnostics {
+	text, valid := src.Text, src.Dialect == Crontab || utf8.Valid(src.Text)
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
-			return syntaxDiagnostics(src.position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
+			return syntaxDiagnostics(src.Position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
 		}
 		i += size
 	}
@@ -29,10 +29,10 @@ func checkText(src *source) Diagnostics {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
-				return syntaxDiagnostics(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
+				return syntaxDiagnostics(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
-			return syntaxDiagnostics(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
+			return syntaxDiagnostics(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	return nil
@@ -40,13 +40,13 @@ func checkText(src *source) Diagnostics {
 
 // treeBuilder is the state that the converters from YAML and HCL to nodes have in common.
 type treeBuilder struct {
-	src      *source
+	src      *Source
 	problems Diagnostics
 	index    map[mappingKey]int // of the entries after the first scannedKeys of each mapping
 }
 
 type mappingKey struct {
-	mapping *node
+	mapping *Node
 	key     string
 }
 
@@ -54,28 +54,28 @@ type mappingKey struct {
 const scannedKeys = 20
 
 // fail records a syntax error, and returns a placeholder for the value.
-func (b *treeBuilder) fail(at pos, message, hint string) *node {
+func (b *treeBuilder) fail(at Pos, message, hint string) *Node {
 	if len(b.problems) < maxDiagnostics {
 		b.problems = append(b.problems, syntaxError(at, message, hint))
 	}
-	return &node{pos: at, bad: true}
+	return &Node{Pos: at, Bad: true}
 }
 
 // append adds an entry to a mapping that does not have its key.
-func (b *treeBuilder) append(n *node, e entry) {
-	if len(n.entries) >= scannedKeys {
-		b.index[mappingKey{n, e.key}] = len(n.entries)
+func (b *treeBuilder) append(n *Node, e Entry) {
+	if len(n.Entries) >= scannedKeys {
+		b.index[mappingKey{n, e.Key}] = len(n.Entries)
 	}
-	n.entries = append(n.entries, e)
+	n.Entries = append(n.Entries, e)
 }
 
 // find is node.find in constant time, for a mapping that append has filled.
-func (b *treeBuilder) find(n *node, key string) *entry {
-	if len(n.entries) <= scannedKeys {
-		return n.find(key)
+func (b *treeBuilder) find(n *Node, key string) *Entry {
+	if len(n.Entries) <= scannedKeys {
+		return n.Find(key)
 	}
 	if i, ok := b.index[mappingKey{n, key}]; ok {
-		return &n.entries[i]
+		return &n.Entries[i]
 	}
-	return mappingOf(n.pos, n.entries[:scannedKeys]...).find(key)
+	return MappingOf(n.Pos, n.Entries[:scannedKeys]...).Find(key)
 }

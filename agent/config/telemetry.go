@@ -11,16 +11,16 @@ type Telemetry struct {
 var metricPrefix = lazyregexp.New(`^[A-Za-z0-9_.-]{1,128}$`)
 
 // readTelemetry reads the section, which may be nil.
-func readTelemetry(d *decoder, section *node) *Telemetry {
-	address := section.get("statsdAddress")
-	if !address.is(scalar) {
+func readTelemetry(d *decoder, section *Node) *Telemetry {
+	address := section.Get("statsdAddress")
+	if !address.Is(Scalar) {
 		return nil
 	}
 	t := decoded[Telemetry](d, section, fileKeys.key("telemetry"), "telemetry")
 	if _, _, err := splitHostPort(t.StatsdAddress); err != nil {
 		d.must(address, "telemetry.statsdAddress", "a host and a port, such as 127.0.0.1:8125")
 	}
-	if prefix := section.get("prefix"); prefix.is(scalar) && !metricPrefix().MatchString(t.Prefix) {
+	if prefix := section.Get("prefix"); prefix.Is(Scalar) && !metricPrefix().MatchString(t.Prefix) {
 		d.must(prefix, "telemetry.prefix", "1 to 128 letters, digits, _, . or -")
 	}
 	return t

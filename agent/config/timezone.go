@@ -37,18 +37,18 @@ func (h *hostCache) zoneOtherThanUTC() string {
 // name, so that nodes can compare it.
 func (b *jobBuilder) zone() {
 	j := b.job
-	if n := b.all.get("timezone"); n != nil {
-		if n.bad || n.kind != scalar {
+	if n := b.all.Get("timezone"); n != nil {
+		if n.Bad || n.Kind != Scalar {
 			return
 		}
-		loc, err := b.host.zone(n.text)
+		loc, err := b.host.zone(n.Text)
 		if err != nil {
-			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), b.host.zoneHint(n.text))
+			b.fail(n.Pos, "timezone", "unknown time zone "+quote(n.Text), b.host.zoneHint(n.Text))
 			return
 		}
-		j.Timezone, j.Location = n.text, loc
-		if known, _ := b.host.knownZones.get(n.text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
-			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+n.text+"; using the built-in copy",
+		j.Timezone, j.Location = n.Text, loc
+		if known, _ := b.host.knownZones.get(n.Text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
+			b.warn(n.Pos, "timezone", "this machine's time zone database does not contain "+n.Text+"; using the built-in copy",
 				"install tzdata, so that other programs can use the zone")
 		}
 		return
@@ -68,14 +68,14 @@ func (b *jobBuilder) zone() {
 		return
 	}
 	j.Location = time.Local
-	n := b.all.get("utc")
+	n := b.all.Get("utc")
 	const hint = "set it explicitly, such as timezone: Europe/Berlin"
 	message := "cannot determine the name of the local time zone: " + err.Error()
 	if c := b.cfg.Cluster; c != nil && c.ElectLeader {
-		b.fail(n.pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
+		b.fail(n.Pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
 		return
 	}
-	b.warn(n.pos, "utc", message, hint)
+	b.warn(n.Pos, "utc", message, hint)
 }
 
 // localtimeFile has the zone that other programs use, unless the variable TZ is set.
@@ -97,7 +97,7 @@ func (b *jobBuilder) checkLocalZone(named *time.Location) {
 	if err != nil || agreeForAYear(named, copied, b.host.now) {
 		return
 	}
-	b.note(inFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
+	b.note(InFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
 		"write the name of that zone into /etc/timezone, or make "+localtimeFile+" a link to its file in /usr/share/zoneinfo; then reload")
 }
 

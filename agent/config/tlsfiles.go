@@ -28,15 +28,15 @@ type CheckTLS func(use TLSUse, files TLSFiles, now time.Time) []TLSProblem
 // tlsFiles reads a tls block and warns about unusable files. These are not errors: the files may exist
 // only on the agent's machine or be in the middle of a renewal, and jobs that need no cluster must run
 // without them.
-func (d *decoder) tlsFiles(block *node, key string, use TLSUse) TLSFiles {
-	files := TLSFiles{CA: block.str("ca"), Cert: block.str("cert"), Key: block.str("key")}
+func (d *decoder) tlsFiles(block *Node, key string, use TLSUse) TLSFiles {
+	files := TLSFiles{CA: block.Str("ca"), Cert: block.Str("cert"), Key: block.Str("key")}
 	d.disk.warnIfWritable(files.CA, files.Cert, files.Key)
 	if use != TLSStore {
-		d.disk.warnIfPublic(block.get("key"), key+".key", files.Key, false)
+		d.disk.warnIfPublic(block.Get("key"), key+".key", files.Key, false)
 	}
 	if d.checkTLS != nil && block != nil {
 		for _, p := range d.checkTLS(use, files, d.host.now) {
-			d.warn(cmp.Or(block.get(p.Key), block).pos, key+"."+p.Key, p.Message, p.Hint)
+			d.warn(cmp.Or(block.Get(p.Key), block).Pos, key+"."+p.Key, p.Message, p.Hint)
 		}
 	}
 	return files

@@ -7,45 +7,45 @@ import (
 	"unicode/utf8"
 )
 
-// kind is the type of a node.
-type kind uint8
+// Kind is the type of a node.
+type Kind uint8
 
 // The kinds of nodes.
 const (
-	scalar kind = iota
-	mapping
-	list
+	Scalar Kind = iota
+	Mapping
+	List
 )
 
-// pos is a position in a file. It is zero for built-in values.
-type pos struct {
-	src          *source
-	line, column int32 // from 1; column counts characters
+// Pos is a position in a file. It is zero for built-in values.
+type Pos struct {
+	Src          *Source
+	Line, Column int32 // from 1; column counts characters
 }
 
-// moved returns the position n characters further right.
-func (p pos) moved(n int) pos {
-	p.column += int32(n)
+// Moved returns the position n characters further right.
+func (p Pos) Moved(n int) Pos {
+	p.Column += int32(n)
 	return p
 }
 
-// node is one value of a file, whatever the file's language. Nodes are never changed
+// Node is one value of a file, whatever the file's language. Nodes are never changed
 // once a parser has returned them, and may be shared (a YAML alias, defaults).
-type node struct {
-	kind     kind
-	bad      bool // already reported as invalid; suppresses further errors
-	repeated bool // a copy of a value of the job before, so checks and searches skip it
-	null     bool // the text is one of YAML's words for no value, without quotes
+type Node struct {
+	Kind     Kind
+	Bad      bool // already reported as invalid; suppresses further errors
+	Repeated bool // a copy of a value of the job before, so checks and searches skip it
+	Null     bool // the text is one of YAML's words for no value, without quotes
 
-	// shortValue is set if the parser has returned a shorter form of this value, such as a URL for a receiver.
-	shortValue bool
-	// writtenAs is the short key that has produced this value, or one of the mappings around it. It is nil for other values.
-	writtenAs *ShortKey
+	// ShortValue is set if the parser has returned a shorter form of this value, such as a URL for a receiver.
+	ShortValue bool
+	// WrittenAs is the short key that has produced this value, or one of the mappings around it. It is nil for other values.
+	WrittenAs *ShortKey
 
-	pos
-	text    string  // of scalars, as written: nothing is typed before the schema does
-	entries []entry // of mappings, in order, keys unique
-	items   []*node // of lists
+	Pos
+	Text    string  // of scalars, as written: nothing is typed before the schema does
+	Entries []Entry // of mappings, in order, keys unique
+	Items   []*Node // of lists
 }
 
 // ShortKey is a name that a file may write in place of a longer key.
@@ -54,148 +54,148 @@ type ShortKey struct {
 	LongPath []string // the keys that it stands for, from the same mapping
 }
 
-// entry is one key of a mapping with its value.
-type entry struct {
-	key   string // the schema's spelling, or the file's if the schema has no such key
-	pos   pos    // of the key
-	value *node
+// Entry is one key of a mapping with its value.
+type Entry struct {
+	Key   string // the schema's spelling, or the file's if the schema has no such key
+	Pos   Pos    // of the key
+	Value *Node
 }
 
-// textEntry returns an entry whose key and scalar value are at the same position.
-func textEntry(key string, at pos, text string) entry {
-	return entry{key, at, &node{pos: at, text: text}}
+// TextEntry returns an entry whose key and scalar value are at the same position.
+func TextEntry(key string, at Pos, text string) Entry {
+	return Entry{key, at, &Node{Pos: at, Text: text}}
 }
 
-// mappingOf returns a mapping with the given entries.
-func mappingOf(at pos, entries ...entry) *node {
-	return &node{kind: mapping, pos: at, entries: entries}
+// MappingOf returns a mapping with the given entries.
+func MappingOf(at Pos, entries ...Entry) *Node {
+	return &Node{Kind: Mapping, Pos: at, Entries: entries}
 }
 
-// find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
-func (n *node) find(key string) *entry {
-	for i := range n.members() {
-		if n.entries[i].key == key {
-			return &n.entries[i]
+// Find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
+func (n *Node) Find(key string) *Entry {
+	for i := range n.Members() {
+		if n.Entries[i].Key == key {
+			return &n.Entries[i]
 		}
 	}
 	return nil
 }
 
-// get returns the value of a key of a mapping, or nil.
-func (n *node) get(key string) *node {
-	if e := n.find(key); e != nil {
-		return e.value
+// Get returns the value of a key of a mapping, or nil.
+func (n *Node) Get(key string) *Node {
+	if e := n.Find(key); e != nil {
+		return e.Value
 	}
 	return nil
 }
 
-// str returns the text of a key, or "" if it is absent or not a scalar.
-func (n *node) str(key string) string {
-	if value := n.get(key); value != nil {
-		return value.text
+// Str returns the text of a key, or "" if it is absent or not a scalar.
+func (n *Node) Str(key string) string {
+	if value := n.Get(key); value != nil {
+		return value.Text
 	}
 	return ""
 }
 
-// is reports whether n is present and of this kind.
-func (n *node) is(k kind) bool { return n != nil && n.kind == k }
+// Is reports whether n is present and of this kind.
+func (n *Node) Is(k Kind) bool { return n != nil && n.Kind == k }
 
-// elements returns the items of n, or none if it is nil or not a list.
-func (n *node) elements() []*node {
+// Elements returns the items of n, or none if it is nil or not a list.
+func (n *Node) Elements() []*Node {
 	if n == nil {
 		return nil
 	}
-	return n.items
+	return n.Items
 }
 
-// members returns the entries of n, or none if it is nil or not a mapping.
-func (n *node) members() []entry {
+// Members returns the entries of n, or none if it is nil or not a mapping.
+func (n *Node) Members() []Entry {
 	if n == nil {
 		return nil
 	}
-	return n.entries
+	return n.Entries
 }
 
-// clone returns a copy whose entries and items may be replaced.
-func (n *node) clone() *node {
+// Clone returns a copy whose entries and items may be replaced.
+func (n *Node) Clone() *Node {
 	out := *n
-	out.entries, out.items = slices.Clone(n.entries), slices.Clone(n.items)
+	out.Entries, out.Items = slices.Clone(n.Entries), slices.Clone(n.Items)
 	return &out
 }
 
-// set adds or replaces an entry of a mapping that is not shared yet.
-func (n *node) set(e entry) {
-	if old := n.find(e.key); old != nil {
+// Set adds or replaces an entry of a mapping that is not shared yet.
+func (n *Node) Set(e Entry) {
+	if old := n.Find(e.Key); old != nil {
 		*old = e
 	} else {
-		n.entries = append(n.entries, e)
+		n.Entries = append(n.Entries, e)
 	}
 }
 
-// oneOrMany returns the items of a list, or else the value itself.
-func (n *node) oneOrMany() []*node {
-	if n.kind == list {
-		return n.items
+// OneOrMany returns the items of a list, or else the value itself.
+func (n *Node) OneOrMany() []*Node {
+	if n.Kind == List {
+		return n.Items
 	}
-	return []*node{n}
+	return []*Node{n}
 }
 
-// blank reports whether n is an empty scalar.
-func (n *node) blank() bool { return n.is(scalar) && n.text == "" }
+// Blank reports whether n is an empty scalar.
+func (n *Node) Blank() bool { return n.Is(Scalar) && n.Text == "" }
 
-// at returns the position of a byte in a scalar. If the scalar is escaped or spans lines, it returns
+// At returns the position of a byte in a scalar. If the scalar is escaped or spans lines, it returns
 // the position of the scalar.
-func (n *node) at(offset int) pos {
+func (n *Node) At(offset int) Pos {
 	for lead := range 2 { // bare, or after a quote
-		if offset <= len(n.text) && strings.HasPrefix(n.moved(lead).rest(), n.text) {
-			return n.moved(lead + utf8.RuneCountInString(n.text[:offset]))
+		if offset <= len(n.Text) && strings.HasPrefix(n.Moved(lead).Rest(), n.Text) {
+			return n.Moved(lead + utf8.RuneCountInString(n.Text[:offset]))
 		}
 	}
-	return n.pos
+	return n.Pos
 }
 
-// path returns the path that a scalar names. A relative one begins at the directory of its file.
-func (n *node) path() string {
-	if filepath.IsAbs(n.text) {
-		return n.text
+// Path returns the path that a scalar names. A relative one begins at the directory of its file.
+func (n *Node) Path() string {
+	if filepath.IsAbs(n.Text) {
+		return n.Text
 	}
-	return filepath.Join(filepath.Dir(n.src.name), n.text)
+	return filepath.Join(filepath.Dir(n.Src.Name), n.Text)
 }
 
-// each calls visit for n and the values below it. It skips those below a node for which visit returns false.
-func (n *node) each(visit func(*node) bool) {
+// Each calls visit for n and the values below it. It skips those below a node for which visit returns false.
+func (n *Node) Each(visit func(*Node) bool) {
 	if n == nil || !visit(n) {
 		return
 	}
-	for _, e := range n.entries {
-		e.value.each(visit)
+	for _, e := range n.Entries {
+		e.Value.Each(visit)
 	}
-	for _, item := range n.items {
-		item.each(visit)
+	for _, item := range n.Items {
+		item.Each(visit)
 	}
 }
 
-// inFile returns a position that refers to a whole file.
-func inFile(path string) pos { return pos{src: &source{name: path}} }
+// InFile returns a position that refers to a whole file.
+func InFile(path string) Pos { return Pos{Src: &Source{Name: path}} }
 
-// spell returns a key as the file of a node spells it. That is the short key if the node was written with it.
-func spell(n *node, key string) string {
-	if n.isShort() && slices.Contains(n.writtenAs.LongPath, key) {
-		key = n.writtenAs.Name
+// Spell returns a key as the file of a node spells it. That is the short key if the node was written with it.
+func Spell(n *Node, key string) string {
+	if n.IsShort() && slices.Contains(n.WrittenAs.LongPath, key) {
+		key = n.WrittenAs.Name
 	}
-	if n != nil && n.src != nil {
-		return n.src.spell(key)
+	if n != nil && n.Src != nil {
+		return n.Src.Spell(key)
 	}
 	return key
 }
 
-// descendant returns the value at a path of keys below n, or nil.
-func (n *node) descendant(path []string) *node {
+// Descendant returns the value at a path of keys below n, or nil.
+func (n *Node) Descendant(path []string) *Node {
 	for _, key := range path {
-		n = n.get(key)
+		n = n.Get(key)
 	}
 	return n
 }
 
-// isShort reports whether n is present, and was written with a short key.
-func (n *node) isShort() bool { return n != nil && n.writtenAs != nil }
+// IsShort reports whether n is present, and was written with a short key.
+func (n *Node) IsShort() bool { return n != nil && n.WrittenAs != nil }

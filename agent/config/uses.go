@@ -25,39 +25,39 @@ type definedLimits map[string]definedLimit
 
 type definedLimit struct {
 	history.Limit
-	at pos
+	at Pos
 }
 
 // add adds the section `limits` of one file to those of the files before it.
-func (all definedLimits) add(out *collector, section *node) {
-	for _, e := range section.entries {
-		key := "limits." + e.key
-		if first, ok := all[e.key]; ok {
-			out.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
+func (all definedLimits) add(out *collector, section *Node) {
+	for _, e := range section.Entries {
+		key := "limits." + e.Key
+		if first, ok := all[e.Key]; ok {
+			out.fail(e.Pos, key, "duplicate limit "+quote(e.Key)+", first defined at "+fileLine(first.at), "keep one of the two")
 			continue
 		}
 		if len(all) == maxLimits {
-			out.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
+			out.fail(e.Pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
 			return
 		}
-		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
-			out.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
+		if len(e.Key) > maxLimitName || !limitName().MatchString(e.Key) {
+			out.fail(e.Pos, "limits", quote(e.Key)+" is not a valid name for a limit",
 				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
 			continue
 		}
-		all[e.key] = definedLimit{readLimit(out, e), e.pos}
+		all[e.Key] = definedLimit{readLimit(out, e), e.Pos}
 	}
 }
 
 // readLimit reads the number of slots, or a mapping with perNode.
-func readLimit(out *collector, e entry) history.Limit {
-	limit := history.Limit{Name: e.key, PerNode: e.value.kind == mapping}
-	n := cmp.Or(e.value.get("perNode"), e.value)
+func readLimit(out *collector, e Entry) history.Limit {
+	limit := history.Limit{Name: e.Key, PerNode: e.Value.Kind == Mapping}
+	n := cmp.Or(e.Value.Get("perNode"), e.Value)
 	slots, isNumber := intOf(n)
 	limit.Slots = slots
-	isReported := n.kind != scalar || n.bad || limit.PerNode && !isNumber // by the parser or the checker
+	isReported := n.Kind != Scalar || n.Bad || limit.PerNode && !isNumber // by the parser or the checker
 	if !isReported && (slots < 1 || slots > maxSlots) {
-		out.fail(n.pos, "limits."+e.key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(n.text),
+		out.fail(n.Pos, "limits."+e.Key, "the limit "+e.Key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(n.Text),
 			"write how many jobs may use this limit at the same time")
 	}
 	return limit
@@ -65,29 +65,29 @@ func readLimit(out *collector, e entry) history.Limit {
 
 // uses resolves the limits that the job names. An approval runs no command and needs no slot.
 func (b *jobBuilder) uses() {
-	n := b.all.get("uses")
+	n := b.all.Get("uses")
 	switch {
-	case n == nil || len(n.items) == 0 || b.job.Approval:
+	case n == nil || len(n.Items) == 0 || b.job.Approval:
 		return
-	case len(n.items) > maxUses:
-		b.fail(n.pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
+	case len(n.Items) > maxUses:
+		b.fail(n.Pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
 		return
 	}
-	for _, item := range n.items {
-		limit, known := b.limits[item.text]
+	for _, item := range n.Items {
+		limit, known := b.limits[item.Text]
 		switch {
-		case item.kind != scalar || item.bad:
+		case item.Kind != Scalar || item.Bad:
 		case !known && b.lacksVersion:
-			b.awaitVersion(b.rawJob, item.pos, "uses", "it uses the unknown limit "+quote(item.text))
+			b.awaitVersion(b.rawJob, item.Pos, "uses", "it uses the unknown limit "+quote(item.Text))
 		case !known:
-			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
+			b.fail(item.Pos, "uses", "unknown limit "+quote(item.Text), suggest(b.collector, item.Text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
 		case slices.Contains(b.job.Uses, limit.Limit):
-			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
+			b.fail(item.Pos, "uses", quote(item.Text)+" is listed twice", "remove one of them")
 		case b.job.Local && !limit.PerNode:
-			b.fail(item.pos, "uses", "a Local job cannot use the shared limit "+quote(item.text)+": it runs on its own host, without the cluster",
-				"use a limit with "+spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
+			b.fail(item.Pos, "uses", "a Local job cannot use the shared limit "+quote(item.Text)+": it runs on its own host, without the cluster",
+				"use a limit with "+Spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
 		case len(b.job.Uses) > 0 && b.job.Uses[0].PerNode != limit.PerNode:
-			b.fail(item.pos, "uses", "a job cannot use both kinds of limits, and only one of "+quote(b.job.Uses[0].Name)+" and "+quote(item.text)+" has "+spell(item, "perNode"),
+			b.fail(item.Pos, "uses", "a job cannot use both kinds of limits, and only one of "+quote(b.job.Uses[0].Name)+" and "+quote(item.Text)+" has "+Spell(item, "perNode"),
 				"remove one of them, or divide the work into two jobs of a chain")
 		default:
 			b.job.Uses = append(b.job.Uses, limit.Limit)

@@ -21,47 +21,47 @@ func DefaultBuckets() []float64 {
 
 // readWeb returns the web section, or nil if there is neither such a section nor a default socket. root says that an open
 // API gives access to root's jobs.
-func readWeb(d *decoder, n *node, defaultSocket string, root bool) *Web {
-	if !n.is(mapping) && defaultSocket == "" {
+func readWeb(d *decoder, n *Node, defaultSocket string, root bool) *Web {
+	if !n.Is(Mapping) && defaultSocket == "" {
 		return nil
 	}
 	w := decoded[Web](d, n, webKeys, "web.")
-	files := d.tlsFiles(n.get("tls"), "web.tls", TLSServer)
+	files := d.tlsFiles(n.Get("tls"), "web.tls", TLSServer)
 	w.CertFile, w.KeyFile = files.Cert, files.Key
-	w.Headers = d.headers("web.headers", n.get("headers"))
-	for i, item := range n.get("hosts").elements() {
-		name := strings.TrimPrefix(item.text, "*.")
-		if item.kind == scalar && item.text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			d.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
+	w.Headers = d.headers("web.headers", n.Get("headers"))
+	for i, item := range n.Get("hosts").Elements() {
+		name := strings.TrimPrefix(item.Text, "*.")
+		if item.Kind == Scalar && item.Text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
+			d.fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 	}
 	w.readTokens(d, n)
-	w.Proxy = readProxy(d, n.get("proxy"))
-	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
+	w.Proxy = readProxy(d, n.Get("proxy"))
+	if a := n.Get("anonymousScopes"); a != nil && len(a.Items) > 0 {
 		w.Anonymous = ScopeRead
-		if slices.Contains(texts(a.items), string(ScopeOperate)) {
+		if slices.Contains(texts(a.Items), string(ScopeOperate)) {
 			w.Anonymous = ScopeOperate
 		}
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
-			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.Pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
-			d.warn(a.pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.Pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 	}
-	w.Metrics.read(d, n.get("metrics"))
-	if m := n.get("socketMode"); m.is(scalar) {
-		if v, err := strconv.ParseUint(strings.TrimPrefix(m.text, "0o"), 8, 32); err == nil && v <= 0o777 {
+	w.Metrics.read(d, n.Get("metrics"))
+	if m := n.Get("socketMode"); m.Is(Scalar) {
+		if v, err := strconv.ParseUint(strings.TrimPrefix(m.Text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			d.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
+			d.warn(m.Pos, "web.socketMode", Spell(m, "socketMode")+" "+quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
-	w.ExternalURL = externalURL(d.collector, n.get("externalUrl"))
+	w.ExternalURL = externalURL(d.collector, n.Get("externalUrl"))
 	w.readListeners(d, n, root)
 	// If a typing mistake closed the private socket, no command could reach the agent to correct it.
-	ignoresAllListeners := len(w.Listen) == 0 && len(n.get("listen").elements()) > 0
-	if n.find("listen") == nil || ignoresAllListeners {
+	ignoresAllListeners := len(w.Listen) == 0 && len(n.Get("listen").Elements()) > 0
+	if n.Find("listen") == nil || ignoresAllListeners {
 		w.PrivateSocket = defaultSocket
 	}
 	return w
@@ -71,43 +71,43 @@ func readWeb(d *decoder, n *node, defaultSocket string, root bool) *Web {
 const maxExternalURL = 512
 
 // externalURL returns web.externalUrl in ASCII, without a final slash; "" if it is absent or invalid.
-func externalURL(out *collector, n *node) string {
-	if !n.is(scalar) || n.blank() {
+func externalURL(out *collector, n *Node) string {
+	if !n.Is(Scalar) || n.Blank() {
 		return ""
 	}
-	u, err := url.Parse(n.text)
+	u, err := url.Parse(n.Text)
 	problem := ""
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(u.Host, `<>"`):
 		problem = "is not an http or https URL"
-	case u.User != nil || strings.ContainsAny(n.text, "?#"):
+	case u.User != nil || strings.ContainsAny(n.Text, "?#"):
 		problem = "must not have a login, a query or a fragment"
 	case len(u.String()) > maxExternalURL:
 		problem = "has more than " + strconv.Itoa(maxExternalURL) + " characters"
 	default:
 		return strings.TrimRight(u.String(), "/")
 	}
-	out.fail(n.pos, "web.externalUrl", spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
+	out.fail(n.Pos, "web.externalUrl", Spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
 	return ""
 }
 
 // readListeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
 // and warns about a socket that every account can use without a token.
-func (w *Web) readListeners(d *decoder, n *node, root bool) {
+func (w *Web) readListeners(d *decoder, n *Node, root bool) {
 	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
-	setToken := "set " + spell(n, authTokenName)
-	for i, item := range n.get("listen").elements() {
-		if item.kind != scalar {
+	setToken := "set " + Spell(n, authTokenName)
+	for i, item := range n.Get("listen").Elements() {
+		if item.Kind != Scalar {
 			continue
 		}
 		key := "web.listen[" + strconv.Itoa(i) + "]"
-		parsed, problem := parseListener(item.text)
+		parsed, problem := parseListener(item.Text)
 		if problem != "" {
-			d.warn(item.pos, key, "listener "+quoteURL(item.text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
+			d.warn(item.Pos, key, "listener "+quoteURL(item.Text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
 			continue
 		}
-		if parsed.Scheme == "https" && n.get("tls") == nil {
-			d.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
+		if parsed.Scheme == "https" && n.Get("tls") == nil {
+			d.fail(item.Pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
 		if parsed.Scheme == "unix" {
 			d.checkSocket(item, key, parsed.Address)
@@ -117,10 +117,10 @@ func (w *Web) readListeners(d *decoder, n *node, root bool) {
 		case w.Closed():
 		case parsed.Scheme == "unix":
 			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
-				d.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
+				d.warn(n.Get("socketMode").Pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
 			}
 		case w.Anonymous == "" && !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
-			d.note(item.pos, key, "there is no token, so this address refuses other machines", setToken+" or "+spell(n, "anonymousScopes"))
+			d.note(item.Pos, key, "there is no token, so this address refuses other machines", setToken+" or "+Spell(n, "anonymousScopes"))
 		}
 	}
 }
@@ -151,36 +151,36 @@ func parseListener(text string) (Listener, string) {
 
 // readTokens reads authToken and tokens. An unreadable token is only a warning, because jobs must run even
 // if the API cannot start.
-func (w *Web) readTokens(d *decoder, n *node) {
-	if a := n.get("authToken"); a.is(mapping) {
+func (w *Web) readTokens(d *decoder, n *Node) {
+	if a := n.Get("authToken"); a.Is(Mapping) {
 		w.Tokens = append(w.Tokens, Token{Name: authTokenName, Scope: ScopeOperate, Secret: secretOf(a)})
-		tokenWarning(d, a, "web.authToken", spell(a, "authToken"))
+		tokenWarning(d, a, "web.authToken", Spell(a, "authToken"))
 	}
-	tokens := n.get("tokens")
-	if tokens.is(list) && len(tokens.items) == 0 {
-		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
+	tokens := n.Get("tokens")
+	if tokens.Is(List) && len(tokens.Items) == 0 {
+		d.fail(tokens.Pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
 	}
 	names := map[string]bool{}
-	for i, item := range tokens.elements() {
-		if item.kind != mapping {
+	for i, item := range tokens.Elements() {
+		if item.Kind != Mapping {
 			continue
 		}
 		key := "web.tokens[" + strconv.Itoa(i) + "]"
-		t := Token{Name: item.str("name"), Scope: Scope(item.str("scope")), Secret: secretOf(item), Jobs: tokenJobs(d.collector, item.get("jobs"), key+".jobs")}
+		t := Token{Name: item.Str("name"), Scope: Scope(item.Str("scope")), Secret: secretOf(item), Jobs: tokenJobs(d.collector, item.Get("jobs"), key+".jobs")}
 		switch {
 		case t.Name == "":
-			d.fail(item.pos, key+".name", "a token needs a name", "")
+			d.fail(item.Pos, key+".name", "a token needs a name", "")
 		case names[t.Name]:
-			d.fail(item.get("name").pos, key+".name", "duplicate token name "+quote(t.Name), "")
+			d.fail(item.Get("name").Pos, key+".name", "duplicate token name "+quote(t.Name), "")
 		}
 		names[t.Name] = true
 		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
-			d.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
+			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+Spell(item, "fromFile")+" or "+Spell(item, "fromEnvVar"))
 		case 1:
 			tokenWarning(d, item, key, "the token "+quote(t.Name))
 		default:
-			d.fail(item.pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
+			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
 		}
 		w.Tokens = append(w.Tokens, t)
 	}
@@ -193,54 +193,54 @@ func Scopes() []string { return slices.Clone(webKeys.key("tokens").elem.key("sco
 const maxTokenJobs = 1000
 
 // tokenJobs reads the job name patterns of a token.
-func tokenJobs(out *collector, n *node, key string) []string {
-	if n.is(list) && (len(n.items) == 0 || len(n.items) > maxTokenJobs) {
-		out.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
+func tokenJobs(out *collector, n *Node, key string) []string {
+	if n.Is(List) && (len(n.Items) == 0 || len(n.Items) > maxTokenJobs) {
+		out.fail(n.Pos, key, "jobs has "+strconv.Itoa(len(n.Items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
 	}
 	return jobPatterns(out, n, key)
 }
 
 // jobPatterns reads a list of job name patterns.
-func jobPatterns(out *collector, n *node, key string) (patterns []string) {
-	for i, item := range n.elements() {
-		if item.kind == scalar && (item.text == "" || strings.ContainsFunc(item.text, unicode.IsControl)) {
-			out.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
+func jobPatterns(out *collector, n *Node, key string) (patterns []string) {
+	for i, item := range n.Elements() {
+		if item.Kind == Scalar && (item.Text == "" || strings.ContainsFunc(item.Text, unicode.IsControl)) {
+			out.fail(item.Pos, key+"["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
 		}
-		patterns = append(patterns, item.text)
+		patterns = append(patterns, item.Text)
 	}
 	return patterns
 }
 
 // tokenWarning warns of a token that cannot be read, which keeps the API down.
-func tokenWarning(d *decoder, n *node, key, what string) {
+func tokenWarning(d *decoder, n *Node, key, what string) {
 	if err := d.disk.resolve(n, key); err != nil {
-		d.warn(n.pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
+		d.warn(n.Pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
 	}
 }
 
-func (m *Metrics) read(d *decoder, n *node) {
+func (m *Metrics) read(d *decoder, n *Node) {
 	d.decode(n, webKeys.key("metrics").other, "web.metrics.", m)
 	m.DurationBuckets = DefaultBuckets()
 	boolOf(n, &m.Enabled)
-	buckets := n.get("durationBuckets")
-	if !buckets.is(list) {
+	buckets := n.Get("durationBuckets")
+	if !buckets.Is(List) {
 		return
 	}
 	m.DurationBuckets = nil
 	last := 0.0
-	for i, item := range buckets.items {
-		v, ok := parseSeconds(item.text)
+	for i, item := range buckets.Items {
+		v, ok := parseSeconds(item.Text)
 		if !ok {
 			continue
 		}
 		if !(v > last) || math.IsInf(v, 0) {
-			d.fail(item.pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
-				spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.text)+" is not", "")
+			d.fail(item.Pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
+				Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.Text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)
 	}
-	if len(buckets.items) == 0 {
-		d.fail(buckets.pos, "web.metrics.durationBuckets", spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
+	if len(buckets.Items) == 0 {
+		d.fail(buckets.Pos, "web.metrics.durationBuckets", Spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
 	}
 }

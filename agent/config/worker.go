@@ -24,7 +24,7 @@ func (r Role) Equal(other Role) bool {
 }
 
 // readRole sets the role for which the jobs are loaded, and adds its tags. The cluster section has been read.
-func (l *loader) readRole(top *node) {
+func (l *loader) readRole(top *Node) {
 	c := l.cfg.Cluster
 	if !c.HasRoster() {
 		return
@@ -85,14 +85,14 @@ func (jr *jobReader) withheldJobs(raw []rawJob) map[string]bool {
 func (jr *jobReader) outline(r rawJob) *jobspec.Job {
 	all := merged(r.defaults, r.own, jobKeys)
 	job := &jobspec.Job{
-		Name:          all.str("name"),
+		Name:          all.Str("name"),
 		DAG:           r.dag,
-		After:         texts(all.get("after").elements()),
-		Nodes:         texts(all.get("nodes").elements()),
-		Uses:          lists.Map(all.get("uses").elements(), func(name *node) history.Limit { return jr.limits[name.text].Limit }),
-		ClusterPolicy: cmp.Or(election.Policy(all.str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
+		After:         texts(all.Get("after").Elements()),
+		Nodes:         texts(all.Get("nodes").Elements()),
+		Uses:          lists.Map(all.Get("uses").Elements(), func(name *Node) history.Limit { return jr.limits[name.Text].Limit }),
+		ClusterPolicy: cmp.Or(election.Policy(all.Str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
 	}
-	boolOf(all.get("approval"), &job.Approval)
+	boolOf(all.Get("approval"), &job.Approval)
 	return job
 }
 

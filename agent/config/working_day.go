@@ -8,26 +8,26 @@ import (
 
 // workingDay moves the job's firings off the weekend. It precedes except, which adds the holidays.
 func (b *jobBuilder) workingDay() {
-	n, s := b.all.get("workingDay"), b.job.Schedule
+	n, s := b.all.Get("workingDay"), b.job.Schedule
 	switch {
-	case !n.is(scalar) || !jobKeys.key("workingDay").accepts(n.text): // absent, or reported by the checker
-	case n.text == "none":
+	case !n.Is(Scalar) || !jobKeys.key("workingDay").accepts(n.Text): // absent, or reported by the checker
+	case n.Text == "none":
 	case len(b.job.After) > 0:
 		b.noEffect(b.own, "", "on a job with after", "set this key on the first job of the chain", "workingDay")
 	case s == nil:
 	case !s.Timed():
 		b.noEffect(b.own, "", "on a job with the schedule "+s.String(), "remove it", "workingDay")
 	case !s.HasFields():
-		b.fail(n.pos, "workingDay", spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
+		b.fail(n.Pos, "workingDay", Spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
 			`write fields such as "0 18 LW * *", or set the key only for other jobs`)
 	default:
-		b.job.Schedule = s.OnWorkingDays(schedule.Direction(n.text))
+		b.job.Schedule = s.OnWorkingDays(schedule.Direction(n.Text))
 	}
 }
 
 // noteDroppedMonth suggests workingDay if except removes a firing of a monthly schedule within the next year. n is the
 // value of except.
-func (b *jobBuilder) noteDroppedMonth(n *node) {
+func (b *jobBuilder) noteDroppedMonth(n *Node) {
 	s, loc, now := b.job.Schedule, b.job.Location, b.host.now
 	if loc == nil || s.Direction() != "" || !s.HasFields() {
 		return
@@ -45,7 +45,7 @@ func (b *jobBuilder) noteDroppedMonth(n *node) {
 		last, at = at, plain.Next(endOfDay, loc).In(loc)
 	}
 	if !dropped.IsZero() {
-		b.note(n.pos, "except", "except removes the firing on "+dropped.Format(time.DateOnly)+", so the job does not run in that month",
+		b.note(n.Pos, "except", "except removes the firing on "+dropped.Format(time.DateOnly)+", so the job does not run in that month",
 			"to move the firing instead, add "+assignment(n, "workingDay", "previous")+" or "+assignment(n, "workingDay", "next"))
 	}
 }

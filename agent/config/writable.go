@@ -12,10 +12,10 @@ import (
 // The error also keeps an agent from starting. The agent cannot use any part of such a file, because settings such as
 // tokens and peers grant access too. It cannot skip the file either. The file may contain the cluster section, or may
 // have lost it, and the agent would then repeat the jobs of its cluster.
-func (r *fileReader) refusesWritable(src *source) bool {
-	writable, ok := errors.AsType[writableError](r.checkWritable(src.path))
+func (r *fileReader) refusesWritable(src *Source) bool {
+	writable, ok := errors.AsType[writableError](r.checkWritable(src.Path))
 	if ok {
-		r.fail(inFile(src.name), "", writable.Error(), writable.hint())
+		r.fail(InFile(src.Name), "", writable.Error(), writable.hint())
 	}
 	return ok
 }

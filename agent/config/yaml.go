@@ -19,12 +19,12 @@ import (
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
 // holds nothing but comments.
-func parseYAML(src *source) (*node, Diagnostics) {
+func parseYAML(src *Source) (*Node, Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
 	c := newYAMLConverter(src)
-	root, err := c.document(bytes.NewReader(src.text))
+	root, err := c.document(bytes.NewReader(src.Text))
 	if err != nil {
 		return nil, Diagnostics{explainYAML(src, err)}
 	}
@@ -32,7 +32,7 @@ func parseYAML(src *source) (*node, Diagnostics) {
 }
 
 // document converts the only document of a text. The error is one of the YAML library.
-func (c *yamlConverter) document(text io.Reader) (*node, error) {
+func (c *yamlConverter) document(text io.Reader) (*Node, error) {
 	var doc, second yaml.Node
 	loader, err := yaml.NewLoader(text, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	if err == nil {
@@ -61,29 +61,29 @@ func (c *yamlConverter) document(text io.Reader) (*node, error) {
 }
 
 // explainYAML turns a syntax error of the YAML library into a problem with a hint.
-func explainYAML(src *source, err error) Diagnostic {
+func explainYAML(src *Source, err error) Diagnostic {
 	le, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
-		return syntaxError(pos{src: src}, "invalid YAML: "+err.Error(), "")
+		return syntaxError(Pos{Src: src}, "invalid YAML: "+err.Error(), "")
 	}
-	at := pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
+	at := Pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
 	if strings.HasPrefix(le.ContextMsg, "while scanning an alias") || strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") {
-		at = pos{src, int32(le.ContextMark.Line), int32(le.ContextMark.Column)}
+		at = Pos{src, int32(le.ContextMark.Line), int32(le.ContextMark.Column)}
 	}
-	if at.line == 0 {
-		at = pos{src: src}
+	if at.Line == 0 {
+		at = Pos{Src: src}
 	}
-	line, rest := src.line(int(at.line)), at.rest()
+	line, rest := src.Line(int(at.Line)), at.Rest()
 	indented := strings.TrimLeft(line, " ")
 	switch {
 	case strings.HasPrefix(le.Message, "exceeded max depth"):
 		return syntaxError(at, tooDeep, "")
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
-		at.column = int32(len(line)-len(indented)) + 1
+		at.Column = int32(len(line)-len(indented)) + 1
 		return syntaxError(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
 	case strings.HasPrefix(rest, "*"):
 		if before, _, ok := strings.Cut(line, "*"); ok { // an alias may end before what is wrong
-			at.column = int32(utf8.RuneCountInString(before)) + 1
+			at.Column = int32(utf8.RuneCountInString(before)) + 1
 		}
 		return syntaxError(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
 	case strings.HasPrefix(le.Message, "unknown anchor"):
@@ -91,7 +91,7 @@ func explainYAML(src *source, err error) Diagnostic {
 	case strings.HasPrefix(rest, "@"), strings.HasPrefix(rest, "%"), strings.HasPrefix(rest, "`"):
 		return syntaxError(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
-	if odd, name := unicodeSpace(src, at.line); name != "" {
+	if odd, name := unicodeSpace(src, at.Line); name != "" {
 		return syntaxError(odd, "unexpected invisible "+name, invisibleHint)
 	}
 	switch {
@@ -114,15 +114,15 @@ func explainYAML(src *source, err error) Diagnostic {
 
 // unicodeSpace finds a Unicode space or format character in a line or the one above. YAML does not treat
 // these as whitespace.
-func unicodeSpace(src *source, line int32) (at pos, name string) {
+func unicodeSpace(src *Source, line int32) (at Pos, name string) {
 	for _, n := range []int32{line - 1, line} {
-		for i, r := range []rune(src.line(int(n))) {
+		for i, r := range []rune(src.Line(int(n))) {
 			if readfile.Invisible(r) {
-				return pos{src, n, int32(i) + 1}, fmt.Sprintf("character %U", r)
+				return Pos{src, n, int32(i) + 1}, fmt.Sprintf("character %U", r)
 			}
 		}
 	}
-	return pos{}, ""
+	return Pos{}, ""
 }
 
 // yamlConverter turns YAML nodes into nodes.
@@ -134,28 +134,28 @@ type yamlConverter struct {
 	broken   bool // the tree is incomplete and must not be validated
 }
 
-func newYAMLConverter(src *source) *yamlConverter {
+func newYAMLConverter(src *Source) *yamlConverter {
 	return &yamlConverter{src: src, index: map[mappingKey]int{}, anchors: map[*yaml.Node]*anchor{}}
 }
 
 // anchor is a converted node that aliases can refer to.
 type anchor struct {
-	node   *node // nil during its conversion
+	node   *Node // nil during its conversion
 	values int
 }
 
-func (c *yamlConverter) pos(n *yaml.Node) pos {
-	return pos{c.src, int32(n.Line), int32(n.Column)}
+func (c *yamlConverter) pos(n *yaml.Node) Pos {
+	return Pos{c.src, int32(n.Line), int32(n.Column)}
 }
 
 // abort is fail for errors after which the tree is not validated.
-func (c *yamlConverter) abort(n *yaml.Node, message string) *node {
+func (c *yamlConverter) abort(n *yaml.Node, message string) *Node {
 	c.broken = true
 	return c.fail(c.pos(n), message, "")
 }
 
 // convert converts a node. One with an anchor is converted once, and shared by its aliases.
-func (c *yamlConverter) convert(n *yaml.Node, depth int) *node {
+func (c *yamlConverter) convert(n *yaml.Node, depth int) *Node {
 	if n.Anchor == "" {
 		return c.value(n, depth)
 	}
@@ -170,14 +170,14 @@ func (c *yamlConverter) convert(n *yaml.Node, depth int) *node {
 	return a.node
 }
 
-func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
-	out := &node{pos: c.pos(n)}
+func (c *yamlConverter) value(n *yaml.Node, depth int) *Node {
+	out := &Node{Pos: c.pos(n)}
 	switch {
 	case n.Style&yaml.TaggedStyle == 0:
 	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
-		out = c.fail(out.pos, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
+		out = c.fail(out.Pos, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
 	default:
-		c.fail(out.pos, "the tag "+quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
+		c.fail(out.Pos, "the tag "+quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
 	}
 	switch {
 	case depth >= maxDepth:
@@ -187,12 +187,12 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 	case n.Kind == yaml.MappingNode:
 		c.mapping(n, out, depth+1)
 	case n.Kind == yaml.SequenceNode:
-		out.kind, out.items = list, make([]*node, len(n.Content))
+		out.Kind, out.Items = List, make([]*Node, len(n.Content))
 		for i, item := range n.Content {
-			out.items[i] = c.convert(item, depth+1)
+			out.Items[i] = c.convert(item, depth+1)
 		}
 	default:
-		out.text, out.null = n.Value, n.Tag == "!!null"
+		out.Text, out.Null = n.Value, n.Tag == "!!null"
 	}
 	c.values++
 	return out
@@ -200,12 +200,12 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 
 // alias returns the anchored node itself. Nothing is copied, but its values are counted, because every
 // walk of the tree visits all of them.
-func (c *yamlConverter) alias(n *yaml.Node, depth int) *node {
+func (c *yamlConverter) alias(n *yaml.Node, depth int) *Node {
 	if a := c.anchors[n.Alias]; a != nil && a.node == nil {
 		return c.abort(n, "the alias *"+n.Value+" refers to itself")
 	}
 	if c.expanded > maxValues {
-		return &node{pos: c.pos(n)} // already reported
+		return &Node{Pos: c.pos(n)} // already reported
 	}
 	before := c.values
 	out := c.convert(n.Alias, depth)
@@ -215,8 +215,8 @@ func (c *yamlConverter) alias(n *yaml.Node, depth int) *node {
 	return out
 }
 
-func (c *yamlConverter) mapping(n *yaml.Node, out *node, depth int) {
-	out.kind, out.entries = mapping, make([]entry, 0, len(n.Content)/2)
+func (c *yamlConverter) mapping(n *yaml.Node, out *Node, depth int) {
+	out.Kind, out.Entries = Mapping, make([]Entry, 0, len(n.Content)/2)
 	var merges []*yaml.Node
 	for pair := range slices.Chunk(n.Content, 2) {
 		k, at := cmp.Or(pair[0].Alias, pair[0]), c.pos(pair[0])
@@ -230,24 +230,24 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node, depth int) {
 			if plainKey(k.Value) {
 				name = "the key " + quote(k.Value)
 			}
-			c.fail(at, name+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
+			c.fail(at, name+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
 		case k.Tag == "!!merge":
 			if merges = append(merges, pair[1]); len(merges) > 1 {
 				c.fail(at, "the merge key << is repeated", "merge several mappings with one list: <<: [*a, *b]")
 			}
 		default:
 			c.values++
-			c.append(out, entry{k.Value, at, c.convert(pair[1], depth)})
+			c.append(out, Entry{k.Value, at, c.convert(pair[1], depth)})
 		}
 	}
 	// A merge adds the keys that the mapping does not have yet.
 	for _, m := range merges {
-		for _, part := range c.convert(m, depth).oneOrMany() {
-			if part.kind != mapping {
+		for _, part := range c.convert(m, depth).OneOrMany() {
+			if part.Kind != Mapping {
 				c.fail(c.pos(m), "the merge key << needs a mapping or a list of mappings", "write <<: *name")
 			}
-			for _, e := range part.entries {
-				if c.find(out, e.key) == nil {
+			for _, e := range part.Entries {
+				if c.find(out, e.Key) == nil {
 					c.append(out, e)
 				}
 			}
