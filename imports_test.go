@@ -74,7 +74,10 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"internal/jobset", "agent/pam", "scheduler/container", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
+	"agent/config":      {"agent/config/...", "internal/jobset", "agent/pam", "scheduler/container", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
+
+	// The parts of agent/config that do not know what a job is.
+	"agent/config/tree": {},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -63,7 +64,7 @@ func (b *jobBuilder) account() {
 	case b.host.Root():
 	case gn == nil && b.host.IsSelf(*as.UID):
 		as.UID, as.GID, as.Groups = nil, nil, nil // nothing to switch
-	case at.Src.Dialect == Crontab:
+	case at.Src.Dialect == tree.Crontab:
 		b.disable(at, key, "only an agent that runs as root can run a job as "+quote(at.Text), nil)
 		return
 	default:
@@ -79,7 +80,7 @@ func (b *jobBuilder) account() {
 
 // disable disables a job that cannot run on this machine as it is now. The agent reads
 // the configuration again when the account or the file appears.
-func (b *jobBuilder) disable(n *Node, key, reason string, cause error) {
+func (b *jobBuilder) disable(n *tree.Node, key, reason string, cause error) {
 	if cause != nil && !errors.Is(cause, errNoEntry) {
 		reason = "the " + key + " " + quote(n.Text) + " cannot be looked up: " + cause.Error()
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -57,28 +58,28 @@ func (all AlertSections) applied() AlertSections {
 	return slices.DeleteFunc(slices.Clone(all), func(s AlertSection) bool { return !s.Applied })
 }
 
-func isApplied(e *Entry) bool { return e != nil && e.Pos.Src != nil && bundleOf(e.Pos.Src) != nil }
+func isApplied(e *tree.Entry) bool { return e != nil && e.Pos.Src != nil && bundleOf(e.Pos.Src) != nil }
 
 // overrides reports whether the top-level entry e replaces an earlier entry with the same key.
-func overrides(e, earlier *Entry) bool {
+func overrides(e, earlier *tree.Entry) bool {
 	return slices.Contains(alertKeys, e.Key) && isApplied(e) && !isApplied(earlier)
 }
 
 // describeAlerts returns all sections for alerts, including those that are overridden. It returns nil after errors,
 // because the sections may then be malformed.
-func (l *loader) describeAlerts(all *Node) (sections AlertSections) {
+func (l *loader) describeAlerts(all *tree.Node) (sections AlertSections) {
 	if l.ErrorCount() > l.ambiguous {
 		return nil
 	}
 	for _, e := range slices.Concat(l.overridden, all.Entries) {
-		if slices.Contains(alertKeys, e.Key) && e.Value.Is(Mapping) {
+		if slices.Contains(alertKeys, e.Key) && e.Value.Is(tree.Mapping) {
 			sections = append(sections, describeAlert(&e))
 		}
 	}
 	return sections
 }
 
-func describeAlert(e *Entry) AlertSection {
+func describeAlert(e *tree.Entry) AlertSection {
 	s := AlertSection{Key: e.Key, Applied: isApplied(e), Except: texts(e.Value.Get("except").Elements())}
 	quiet := &decoder{collector: newCollector()} // readRoutes reports the errors of the section that is in effect
 	for _, route := range e.Value.Get("routes").Elements() {
@@ -97,9 +98,9 @@ func describeAlert(e *Entry) AlertSection {
 }
 
 // alertSettings lists the keys of a section. Without sources, a secret appears only with its key.
-func alertSettings(e *Entry, sources bool) []Setting {
+func alertSettings(e *tree.Entry, sources bool) []Setting {
 	d := Definition{Job: &jobspec.Job{}}
-	walkAlert(e, func(path string, f *field, n *Node) bool {
+	walkAlert(e, func(path string, f *field, n *tree.Node) bool {
 		switch {
 		case n == nil:
 		case f.kind == secretKind && !sources:
@@ -125,8 +126,8 @@ func alertSettings(e *Entry, sources bool) []Setting {
 
 // walkAlert is walk for a section that has passed the checker. A path contains the name of a route instead of its index,
 // so that a new route does not change the keys of the other routes.
-func walkAlert(e *Entry, visit visitor) {
-	walk(e.Key, fileKeys.key(e.Key), e.Value, func(path string, f *field, n *Node) bool {
+func walkAlert(e *tree.Entry, visit visitor) {
+	walk(e.Key, fileKeys.key(e.Key), e.Value, func(path string, f *field, n *tree.Node) bool {
 		if !visit(path, f, n) {
 			return false
 		}
@@ -142,7 +143,7 @@ func walkAlert(e *Entry, visit visitor) {
 
 // readAlertSecrets sets the SecretSum of the sections in effect, and reports the applied secrets that this node cannot
 // read. Such a secret fails only a trial, because it must not keep the node from loading the jobs.
-func (l *loader) readAlertSecrets(all *Node) {
+func (l *loader) readAlertSecrets(all *tree.Node) {
 	for i := range l.cfg.Alerts {
 		s := &l.cfg.Alerts[i]
 		if e := all.Find(s.Key); e != nil && isApplied(e) == s.Applied && (s.Applied || l.cfg.Cluster != nil) {
@@ -151,9 +152,9 @@ func (l *loader) readAlertSecrets(all *Node) {
 	}
 }
 
-func (l *loader) secretSum(e *Entry) []byte {
+func (l *loader) secretSum(e *tree.Entry) []byte {
 	sum, complete := sha256.New(), true
-	walkAsWritten(e, func(_, written string, f *field, n *Node) bool {
+	walkAsWritten(e, func(_, written string, f *field, n *tree.Node) bool {
 		if n == nil || f.kind != secretKind {
 			return n != nil
 		}
@@ -171,7 +172,7 @@ func (l *loader) secretSum(e *Entry) []byte {
 	return sum.Sum(nil)
 }
 
-func (l *loader) unreadableSecret(n *Node, key string, err error) {
+func (l *loader) unreadableSecret(n *tree.Node, key string, err error) {
 	d := Diagnostic{Severity: Warning, Key: key, Ignored: true, Message: "cannot read the secret of " + key + ": " + err.Error(), Hint: "provide it on each voter"}
 	if l.sources.Trial {
 		d.Severity, d.Ignored = Error, false
@@ -180,7 +181,7 @@ func (l *loader) unreadableSecret(n *Node, key string, err error) {
 }
 
 // addAlertSection checks the top-level entry notify, onProblem or heartbeat, whose field is k, and adds it to a file.
-func (r *fileReader) addAlertSection(f *file, c checker, e Entry, k *field) {
+func (r *fileReader) addAlertSection(f *file, c checker, e tree.Entry, k *field) {
 	secretAt := infoOf(f.src).secretAt
 	valid := c.check(e.Value, k)
 	e.Value = c.withLongKeys(e.Value, k)
@@ -197,22 +198,22 @@ func (r *fileReader) addAlertSection(f *file, c checker, e Entry, k *field) {
 }
 
 // refuseDuplicate reports a top-level entry whose key an earlier entry has, perhaps in a different spelling.
-func (l *loader) refuseDuplicate(e, first *Entry) {
+func (l *loader) refuseDuplicate(e, first *tree.Entry) {
 	if e.Value.IsShort() == first.Value.IsShort() {
-		l.fail(e.Pos, e.Key, "duplicate key "+Spell(e.Value, e.Key)+", first defined at "+fileLine(first.Pos), "keep one of the two")
+		l.fail(e.Pos, e.Key, "duplicate key "+tree.Spell(e.Value, e.Key)+", first defined at "+fileLine(first.Pos), "keep one of the two")
 		return
 	}
 	hint := "move notify into the section: onProblem: {notify: ...}"
-	if e.Pos.Src.Dialect == HCL {
+	if e.Pos.Src.Dialect == tree.HCL {
 		hint = "move notify into the section: on_problem { notify = ... }"
 	}
-	l.fail(e.Pos, e.Key, Spell(e.Value, e.Key)+" cannot be combined with "+Spell(first.Value, e.Key)+" at "+fileLine(first.Pos), hint)
+	l.fail(e.Pos, e.Key, tree.Spell(e.Value, e.Key)+" cannot be combined with "+tree.Spell(first.Value, e.Key)+" at "+fileLine(first.Pos), hint)
 }
 
 // walkAsWritten is walkAlert for messages. visit also gets the path of a value as the file has it.
-func walkAsWritten(e *Entry, visit func(path, written string, f *field, n *Node) bool) {
-	var receivers *Node // the value of report that is being visited
-	walkAlert(e, func(path string, f *field, n *Node) bool {
+func walkAsWritten(e *tree.Entry, visit func(path, written string, f *field, n *tree.Node) bool) {
+	var receivers *tree.Node // the value of report that is being visited
+	walkAlert(e, func(path string, f *field, n *tree.Node) bool {
 		if f == reportKeys {
 			receivers = n
 		}
@@ -231,16 +232,16 @@ func walkAsWritten(e *Entry, visit func(path, written string, f *field, n *Node)
 }
 
 // refuseWrittenSecrets reports the secrets that are written in an applied section, which has passed the checker.
-func (r *fileReader) refuseWrittenSecrets(e *Entry) {
-	walkAsWritten(e, func(path, written string, f *field, n *Node) bool {
+func (r *fileReader) refuseWrittenSecrets(e *tree.Entry) {
+	walkAsWritten(e, func(path, written string, f *field, n *tree.Node) bool {
 		if n == nil {
 			return false
 		}
 		hint := "keep this section in the voters' own files, or use a shell report that reads the secret from a file"
 		switch {
 		case f.kind == secretKind && n.Str("value") != "":
-			hint = "put the secret into a file on each voter, and use " + Spell(n, "fromFile") + " or " + Spell(n, "fromEnvVar")
-		case !n.Is(Scalar) || !isWrittenSecret(path, n.Text):
+			hint = "put the secret into a file on each voter, and use " + tree.Spell(n, "fromFile") + " or " + tree.Spell(n, "fromEnvVar")
+		case !n.Is(tree.Scalar) || !isWrittenSecret(path, n.Text):
 			return true
 		}
 		r.add(n.Pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // An ambiguity is a setting that has two plausible readings, such as a schedule whose six fields may begin with the
 // seconds or end with the year. The loader always uses the same reading, so that no job changes its times. An ambiguity
 // is an error wherever a person can correct the file before it takes effect: see Sources.RefuseAmbiguous.
 type ambiguity struct {
-	at                 Pos
+	at                 tree.Pos
 	key, message, hint string // the hint says what to write for each reading
 	// owner and value identify the ambiguity from one load to the next. They do not depend on line numbers, so that
 	// an edit of a different part of the file does not make the ambiguity new.
@@ -57,14 +59,14 @@ func (r ambiguityRule) mark(out *collector, a ambiguity) {
 }
 
 // ambiguous marks a value of the job.
-func (b *jobBuilder) ambiguous(n *Node, key, message, hint string) {
+func (b *jobBuilder) ambiguous(n *tree.Node, key, message, hint string) {
 	b.ambiguities.mark(b.collector, ambiguity{at: n.Pos, key: key, message: message, hint: hint, owner: b.job.Name, value: contentOf(n)})
 }
 
 // contentOf returns the keys and values of a node, without their positions.
-func contentOf(n *Node) string {
+func contentOf(n *tree.Node) string {
 	var text strings.Builder
-	n.Each(func(n *Node) bool {
+	n.Each(func(n *tree.Node) bool {
 		text.WriteString(strconv.Quote(n.Text))
 		for _, e := range n.Entries {
 			text.WriteString(e.Key + ":")

@@ -1,5 +1,7 @@
 package config
 
+import "github.com/yacron2/yacron2/agent/config/tree"
+
 // defaultsUse finds the defaults sections that have no effect. Their authors usually expect them to apply to the other
 // files of the directory, or to included files.
 type defaultsUse struct {
@@ -32,7 +34,7 @@ func (u *defaultsUse) use(f *file) {
 // mailsForCrontabs reports whether a file has the crontabs section, and defaults that can deliver the mail of its entries.
 func mailsForCrontabs(f *file) bool {
 	_, report := defaultMailReport(f.defaults)
-	return report != nil && MappingOf(Pos{}, f.sections...).Get("crontabs").Is(Mapping)
+	return report != nil && tree.MappingOf(tree.Pos{}, f.sections...).Get("crontabs").Is(tree.Mapping)
 }
 
 // markUnused marks each defaults section that is not in use.

@@ -6,25 +6,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // checkReadings marks a schedule that other schedulers would read differently. s was parsed from n.
-func (b *jobBuilder) checkReadings(n *Node, s *schedule.Schedule) {
-	if n.Kind == Mapping {
+func (b *jobBuilder) checkReadings(n *tree.Node, s *schedule.Schedule) {
+	if n.Kind == tree.Mapping {
 		b.checkOmittedFields(n)
 	} else {
 		b.checkSixthField(n, s)
 	}
 	if s.DependsOnDayMatch() && b.all.Get("dayMatch") == nil {
-		b.ambiguous(n, "schedule", "day of month and day of week are both restricted, so the job needs "+Spell(n, "dayMatch"),
+		b.ambiguous(n, "schedule", "day of month and day of week are both restricted, so the job needs "+tree.Spell(n, "dayMatch"),
 			"to keep firing only if both match, add "+assignment(n, "dayMatch", "and")+
 				"; to fire if either matches, as cron does, add "+assignment(n, "dayMatch", "or"))
 	}
 }
 
 // checkSixthField marks six fields that end with *. Several schedulers read the first of six fields as the seconds.
-func (b *jobBuilder) checkSixthField(n *Node, s *schedule.Schedule) {
+func (b *jobBuilder) checkSixthField(n *tree.Node, s *schedule.Schedule) {
 	resolved := strings.Fields(s.String()) // The value of an H depends on the number of fields.
 	if len(resolved) != 6 || resolved[5] != "*" && resolved[5] != "*/1" {
 		return
@@ -39,7 +40,7 @@ func (b *jobBuilder) checkSixthField(n *Node, s *schedule.Schedule) {
 
 // checkOmittedFields marks a mapping that omits the minute or the hour although it has a larger field. The omitted
 // field is *, but {hour: 4} looks like one firing a day. A smaller field that repeats, such as */5, removes the doubt.
-func (b *jobBuilder) checkOmittedFields(n *Node) {
+func (b *jobBuilder) checkOmittedFields(n *tree.Node) {
 	var omitted, every, once []string
 	for i, key := range scheduleFields[:3] { // second, minute and hour
 		if strings.ContainsAny(n.Str(key), "*/") {
@@ -61,12 +62,12 @@ func (b *jobBuilder) checkOmittedFields(n *Node) {
 var hclWord = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
 
 // assignment writes a key and its value in the language of the file of n. HCL needs quotes around a word.
-func assignment(n *Node, key, value string) string {
-	if n.Src == nil || n.Src.Dialect != HCL {
+func assignment(n *tree.Node, key, value string) string {
+	if n.Src == nil || n.Src.Dialect != tree.HCL {
 		return key + ": " + value
 	}
 	if hclWord().MatchString(value) {
 		value = quote(value)
 	}
-	return Spell(n, key) + " = " + value
+	return tree.Spell(n, key) + " = " + value
 }

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -33,7 +34,7 @@ const MaxSignersSize = 1 << 20
 var clusterID = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
 
 // applied reads the files of the applied Bundle, if the top-level keys have an apply section.
-func (l *loader) applied(all *Node) []*file {
+func (l *loader) applied(all *tree.Node) []*file {
 	section := all.Find("apply")
 	if section == nil || l.sources.Applied == nil {
 		return nil
@@ -50,8 +51,8 @@ func (l *loader) applied(all *Node) []*file {
 }
 
 // apply reads the apply section, which may be nil.
-func (l *loader) apply(e *Entry) *Apply {
-	if e == nil || !e.Value.Get("signers").Is(Scalar) {
+func (l *loader) apply(e *tree.Entry) *Apply {
+	if e == nil || !e.Value.Get("signers").Is(tree.Scalar) {
 		return nil
 	}
 	const elsewhere = "use a ConfigMap or configuration management to change the jobs; yacron2 plan works without this section"
@@ -59,7 +60,7 @@ func (l *loader) apply(e *Entry) *Apply {
 	case c != nil && c.Backend != backendGossip:
 		l.fail(e.Pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
-		l.fail(e.Pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+Spell(e.Value, "electLeader")+" to true")
+		l.fail(e.Pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+tree.Spell(e.Value, "electLeader")+" to true")
 	case l.inMemory():
 		l.warn(e.Pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
 	}
@@ -91,13 +92,13 @@ func (l *loader) apply(e *Entry) *Apply {
 func ParseSigners(name string, text []byte) ([]Signer, Diagnostics) {
 	out := newCollector()
 	keys := signers(out, name, text)
-	return keys, out.result(Pos{})
+	return keys, out.result(tree.Pos{})
 }
 
 func signers(out *collector, name string, text []byte) (keys []Signer) {
 	const hint = "write one key per line, as in a file KEY.pub"
-	at := InFile(name) // without its text: it may be a private key by mistake
-	text = UnixLines(readfile.UTF8(text))
+	at := tree.InFile(name) // without its text: it may be a private key by mistake
+	text = tree.UnixLines(readfile.UTF8(text))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		out.fail(at, "apply.signers", "this is a private key", hint)
 		return nil

@@ -1,11 +1,13 @@
 package config
 
+import "github.com/yacron2/yacron2/agent/config/tree"
+
 // A host's own job may use a limit of the applied files, or follow one of their jobs. Without an applied version, such
 // a reference disables the job instead of being an error: only a running agent can fetch that version, and the host's
 // settings must load even if the version does not.
 
 // awaitVersion disables a job until a version is applied. unknown describes the reference at the position.
-func (jr *jobReader) awaitVersion(r *rawJob, at Pos, key, unknown string) {
+func (jr *jobReader) awaitVersion(r *rawJob, at tree.Pos, key, unknown string) {
 	reason := unknown + ", and no applied version is loaded"
 	jr.add(at, Diagnostic{
 		Severity: Warning, Job: r.job.Name, Key: key, Ignored: r.job.Enabled,

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -46,7 +47,7 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	b, files := l.openDirs(dirs)
 	defer b.close()
 	if files == nil {
-		return nil, nil, l.result(Pos{})
+		return nil, nil, l.result(tree.Pos{})
 	}
 	l.files.warnOfSkippedFiles()
 	if l.ErrorCount() == 0 { // a broken file includes nothing
@@ -58,7 +59,7 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		if len(files) == 0 {
 			problem = "this directory has no files that end in .yaml, .yml, .hcl or .crontab"
 		}
-		l.fail(InFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
+		l.fail(tree.InFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
 	}
 	definitions, diags := l.define(files)
 	if diags.HasErrors() {
@@ -74,13 +75,13 @@ func loadDirs(sources Sources) (*Config, Diagnostics) {
 	b, files := l.openDirs(sources.Dirs)
 	defer b.close()
 	if files == nil || l.full {
-		return nil, l.result(Pos{})
+		return nil, l.result(tree.Pos{})
 	}
 	cfg := l.assemble(files)
 	if cfg != nil && cfg.Explanation != nil {
 		cfg.Explanation.Settings = slices.DeleteFunc(cfg.Explanation.Settings, isHostSetting)
 	}
-	return cfg, l.result(Pos{})
+	return cfg, l.result(tree.Pos{})
 }
 
 // isHostSetting reports whether a value belongs to a section that a Bundle cannot have.
@@ -124,8 +125,8 @@ func (r *fileReader) bundle(b *Bundle) (files []*file) {
 const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.
-func (r *fileReader) openBundled(b *Bundle, name string, include *Node) *file {
-	src := &Source{Name: b.shown(name), Path: bundledPath + name, Info: &sourceInfo{bundle: b, public: r.disk.portable}}
+func (r *fileReader) openBundled(b *Bundle, name string, include *tree.Node) *file {
+	src := &tree.Source{Name: b.shown(name), Path: bundledPath + name, Info: &sourceInfo{bundle: b, public: r.disk.portable}}
 	if f, ok := r.files[src.Path]; ok || r.full {
 		return f
 	}
@@ -153,7 +154,7 @@ func (b *Bundle) shown(name string) string {
 
 // within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
 // leaves the Bundle, and returns "" then.
-func within(out *collector, n *Node, key string) string {
+func within(out *collector, n *tree.Node, key string) string {
 	name, err := nameOf(n.Src, n)
 	if err != nil {
 		out.fail(n.Pos, key, key+": "+quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
@@ -163,7 +164,7 @@ func within(out *collector, n *Node, key string) string {
 }
 
 // belongsToHost reports a top-level key that a Bundle must not have.
-func (r *fileReader) belongsToHost(f *file, e Entry) bool {
+func (r *fileReader) belongsToHost(f *file, e tree.Entry) bool {
 	if bundleOf(f.src) == nil || slices.Contains(bundleKeys, e.Key) || fileKeys.key(e.Key) == nil && e.Key != "state" {
 		return false
 	}
@@ -189,8 +190,8 @@ func (b *jobBuilder) checkMachine() {
 }
 
 // checkSecretFile reports the secret file of a value if it cannot be read. It returns false for a known value.
-func (b *jobBuilder) checkSecretFile(n *Node) bool {
-	if n.Kind == Scalar || b.checkedSecrets[n] {
+func (b *jobBuilder) checkSecretFile(n *tree.Node) bool {
+	if n.Kind == tree.Scalar || b.checkedSecrets[n] {
 		return false
 	}
 	b.checkedSecrets[n] = true // defaults are shared by many jobs

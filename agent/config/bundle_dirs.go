@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -30,7 +31,7 @@ func (l *loader) openDirs(dirs []string) (*Bundle, []*file) {
 	for _, dir := range dirs {
 		root, err := os.OpenRoot(dir)
 		if err != nil {
-			l.fail(InFile(dir), "", "cannot read this directory: "+reason(err), "")
+			l.fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
 			return b, nil
 		}
 		b.dirs = append(b.dirs, root)

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -30,7 +31,7 @@ func (b *Bundle) noteLeftOut(out *collector) {
 		text, _ := readfile.Regular(b.shown(name), MaxFileSize) // an unreadable file shows no jobs
 		hasJobs := isCrontabName(entry.Name()) && len(text) > 0 || jobSection().Match(readfile.UTF8(text))
 		if hasJobs && !packed[string(text)] {
-			out.add(InFile(b.shown(name)), Diagnostic{Severity: Note, Key: "include", Ignored: true,
+			out.add(tree.InFile(b.shown(name)), Diagnostic{Severity: Note, Key: "include", Ignored: true,
 				Message: "the jobs of this file are not applied, because no file includes it",
 				Hint:    "add include: [" + quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -13,7 +14,7 @@ import (
 // involve several keys are checked later, on the merged values.
 type checker struct {
 	out  *collector
-	src  *Source
+	src  *tree.Source
 	path []step // from the root of the file to the current value
 }
 
@@ -41,7 +42,7 @@ func (c checker) at(steps ...step) checker {
 	return c
 }
 
-func (c checker) fail(at Pos, message, hint string) {
+func (c checker) fail(at tree.Pos, message, hint string) {
 	c.out.add(at, Diagnostic{Severity: Error, Key: pathString(c.path), Message: message, Hint: hint})
 }
 
@@ -61,14 +62,14 @@ func (c checker) name(f *field) string {
 }
 
 // check reports whether a value and its children have the right form.
-func (c checker) check(n *Node, f *field) bool {
+func (c checker) check(n *tree.Node, f *field) bool {
 	form := f.compound()
 	switch {
 	case n.Bad || n.Repeated || f.kind == anyKind:
 		return !n.Bad
-	case f.several != nil && n.Kind == List:
+	case f.several != nil && n.Kind == tree.List:
 		form = f.several
-	case f.kind == eitherKind && n.Kind == Scalar:
+	case f.kind == eitherKind && n.Kind == tree.Scalar:
 		form = f.elem
 	}
 	if since := cmp.Or(form.since, f.since); since != "" {
@@ -90,7 +91,7 @@ func (c checker) check(n *Node, f *field) bool {
 		return false
 	case form.kind == freeMapKind:
 		return c.freeMap(n, form)
-	case n.Kind == Mapping:
+	case n.Kind == tree.Mapping:
 		return c.mapping(n, form)
 	}
 	ok := true
@@ -126,31 +127,31 @@ func (f *field) accepts(text string) bool {
 func (f *field) nullable() bool { return f.fallback == nil && !f.required && f.name != "" }
 
 // nodeKind returns the kind of node that the field expects.
-func (f *field) nodeKind() Kind {
+func (f *field) nodeKind() tree.Kind {
 	switch f.kind {
 	case mapKind, freeMapKind, secretKind:
-		return Mapping
+		return tree.Mapping
 	case listKind:
-		return List
+		return tree.List
 	}
-	return Scalar
+	return tree.Scalar
 }
 
-func (c checker) mismatch(n *Node, f *field) {
+func (c checker) mismatch(n *tree.Node, f *field) {
 	d := Diagnostic{Severity: Error, Key: pathString(c.path), Hint: c.mismatchHint(n, f)}
-	if f.pairs && n.Kind == Mapping { // listed has converted all other mappings
+	if f.pairs && n.Kind == tree.Mapping { // listed has converted all other mappings
 		c.fail(n.Pos, c.name(f)+" has the keys of a list entry, but is not a list", "write each variable as NAME: TEXT, or as - {key: NAME, value: TEXT}")
 		return
 	}
 	got := describeOrNothing(n)
-	if n.Kind == Scalar && !n.Blank() && f.showsValue() {
+	if n.Kind == tree.Scalar && !n.Blank() && f.showsValue() {
 		got = quote(n.Text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
 	c.out.add(n.Pos, d)
 }
 
-func describeOrNothing(n *Node) string {
+func describeOrNothing(n *tree.Node) string {
 	if n.Blank() {
 		return "nothing"
 	}
@@ -158,19 +159,19 @@ func describeOrNothing(n *Node) string {
 }
 
 // mismatchHint suggests how to write what a value of the wrong form probably means.
-func (c checker) mismatchHint(n *Node, f *field) string {
-	inYAML := c.src.Dialect == YAML
+func (c checker) mismatchHint(n *tree.Node, f *field) string {
+	inYAML := c.src.Dialect == tree.YAML
 	switch {
-	case n.Kind == Mapping && inYAML && f.label != "":
+	case n.Kind == tree.Mapping && inYAML && f.label != "":
 		return "begin each entry with a dash: - " + f.label + ": ..."
 	case f.name == "forEach" && inYAML:
 		return "name the variable that receives the values: forEach: {NAME: [a, b]}"
 	case f.name == "forEach":
 		return `name the variable that receives the values: for_each = { NAME = ["a", "b"] }`
-	case n.Kind != Scalar:
+	case n.Kind != tree.Scalar:
 	case f.kind == secretKind:
 		return "set value, " + c.src.Spell("fromFile") + " or " + c.src.Spell("fromEnvVar") + " below this key"
-	case n.Blank() && inYAML && f.nodeKind() == Mapping:
+	case n.Blank() && inYAML && f.nodeKind() == tree.Mapping:
 		return "remove the key, or write {} for an empty mapping; check the indentation of the lines below"
 	case n.Blank() && inYAML && f.kind == listKind:
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
@@ -194,16 +195,16 @@ func (c checker) mismatchHint(n *Node, f *field) string {
 	return ""
 }
 
-func (c checker) freeMap(n *Node, f *field) bool {
+func (c checker) freeMap(n *tree.Node, f *field) bool {
 	ok := f.maxEntries == 0 || len(n.Entries) <= f.maxEntries
 	if !ok {
 		c.fail(n.Entries[f.maxEntries].Pos, c.name(f)+" can have at most "+strconv.Itoa(f.maxEntries)+" entries", "remove some of them")
 		n.Entries = n.Entries[:f.maxEntries] // The rest would be copied for each job that inherits it.
 	}
 	for _, e := range n.Entries {
-		if f.elem != nil && (e.Value.Kind == Mapping || f.elem.kind == listKind) {
+		if f.elem != nil && (e.Value.Kind == tree.Mapping || f.elem.kind == listKind) {
 			ok = c.at(step{key: e.Key}).check(e.Value, f.elem) && ok
-		} else if e.Value.Kind != Scalar {
+		} else if e.Value.Kind != tree.Scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}
 			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
@@ -219,7 +220,7 @@ func (c checker) freeMap(n *Node, f *field) bool {
 	return ok
 }
 
-func (c checker) mapping(n *Node, f *field) bool {
+func (c checker) mapping(n *tree.Node, f *field) bool {
 	ok := true
 	for _, e := range n.Entries {
 		if k := f.writtenKey(e.Key); k == nil {
@@ -257,7 +258,7 @@ func (c checker) mapping(n *Node, f *field) bool {
 }
 
 // unknown reports a key that the schema does not have at this place.
-func (c checker) unknown(e Entry, f *field) {
+func (c checker) unknown(e tree.Entry, f *field) {
 	d, path := c.src.Dialect, c.at(step{key: e.Key}).path
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sensitive })
 	var meant *field

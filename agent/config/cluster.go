@@ -9,20 +9,21 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 )
 
 // clusterReader reads the cluster section.
 type clusterReader struct {
 	*decoder
-	section *Node
+	section *tree.Node
 	c       *Cluster // the result
 }
 
 // readCluster reads the cluster section. Its rules are checked in a fixed order, general ones
 // first; all that are broken are reported.
-func readCluster(d *decoder, s *Node) *Cluster {
-	if s.Kind != Mapping {
+func readCluster(d *decoder, s *tree.Node) *Cluster {
+	if s.Kind != tree.Mapping {
 		return nil
 	}
 	c := decoded[Cluster](d, s, clusterKeys, "cluster.")
@@ -46,7 +47,7 @@ func readCluster(d *decoder, s *Node) *Cluster {
 		return c
 	}
 	switch block := s.Get(c.Backend); {
-	case block != nil && block.Kind != Mapping:
+	case block != nil && block.Kind != tree.Mapping:
 	case c.Backend == backendKubernetes:
 		r.kubernetes(block)
 	case c.Backend == backendEtcd:
@@ -56,7 +57,7 @@ func readCluster(d *decoder, s *Node) *Cluster {
 	}
 	r.tlsFiles(s.Get(c.Backend).Get("tls"), "cluster."+c.Backend+".tls", TLSStore)
 	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {
-		r.warn(n.Pos, "cluster.electLeader", Spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
+		r.warn(n.Pos, "cluster.electLeader", tree.Spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
 	when, tlsHint := "on the "+c.Backend+" backend", "this block does not apply to the connection to the store; use "+c.Backend+".tls"
@@ -71,7 +72,7 @@ func readCluster(d *decoder, s *Node) *Cluster {
 
 func (r *clusterReader) nodeName() {
 	c, at := r.c, cmp.Or(r.section.Get("nodeName"), r.section)
-	key := Spell(at, "nodeName")
+	key := tree.Spell(at, "nodeName")
 	if c.NodeName != "" {
 		if utf8.RuneCountInString(c.NodeName) > 256 || strings.ContainsFunc(c.NodeName, func(r rune) bool { return !unicode.IsPrint(r) }) {
 			r.fail(at.Pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
@@ -129,7 +130,7 @@ func (r *clusterReader) withRoster(cause string) {
 	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
 		if n := s.Get(key); n != nil {
-			r.fail(n.Pos, "cluster."+key, Spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
+			r.fail(n.Pos, "cluster."+key, tree.Spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
 		}
 	}
 	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {

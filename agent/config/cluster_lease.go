@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
@@ -20,21 +21,21 @@ var (
 	leaseNamespace = lazyregexp.New(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
-func (r *clusterReader) kubernetes(b *Node) {
+func (r *clusterReader) kubernetes(b *tree.Node) {
 	k := decoded[Kubernetes](r.decoder, b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.")
 	r.c.Kubernetes = k
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.Get("leaseName"); n != nil && (len(n.Text) > 253 || !leaseName().MatchString(n.Text)) {
-		r.fail(n.Pos, "cluster.kubernetes.leaseName", Spell(n, "leaseName")+" "+quote(n.Text)+" is not a valid name for a Lease",
+		r.fail(n.Pos, "cluster.kubernetes.leaseName", tree.Spell(n, "leaseName")+" "+quote(n.Text)+" is not a valid name for a Lease",
 			"use at most 253 lower-case letters, digits, dashes and dots; each part between dots must begin and end with a letter or digit")
 	}
 	if n := b.Get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.Text) > 63 || !leaseNamespace().MatchString(n.Text)) {
-		r.fail(n.Pos, "cluster.kubernetes.leaseNamespace", Spell(n, "leaseNamespace")+" "+quote(n.Text)+" is not a valid name for a namespace",
+		r.fail(n.Pos, "cluster.kubernetes.leaseNamespace", tree.Spell(n, "leaseNamespace")+" "+quote(n.Text)+" is not a valid name for a namespace",
 			"use at most 63 lower-case letters, digits and dashes, and begin and end with a letter or digit")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
 		n := b.Get("apiServer")
-		r.fail(n.Pos, "cluster.kubernetes.apiServer", Spell(n, "apiServer")+" "+quoteURL(n.Text)+" must begin with https://", "")
+		r.fail(n.Pos, "cluster.kubernetes.apiServer", tree.Spell(n, "apiServer")+" "+quoteURL(n.Text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
 	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
@@ -47,14 +48,14 @@ func (r *clusterReader) kubernetes(b *Node) {
 		if n.Text == "http" {
 			effect = " http does not select a different client; its only effect is to reject a kubeconfig that uses a credential plugin"
 		}
-		r.warn(n.Pos, "cluster.kubernetes.clientLibrary", Spell(n, "clientLibrary")+effect, "remove the key")
+		r.warn(n.Pos, "cluster.kubernetes.clientLibrary", tree.Spell(n, "clientLibrary")+effect, "remove the key")
 	}
 }
 
 // leaseTimes checks that a holder gives up before others may take over.
-func (r *clusterReader) leaseTimes(k *Kubernetes, b *Node) {
+func (r *clusterReader) leaseTimes(k *Kubernetes, b *tree.Node) {
 	duration, renew, retry := k.LeaseDuration, k.RenewDeadline, k.RetryPeriod
-	d, rd, rp := Spell(b, "leaseDurationSeconds"), Spell(b, "renewDeadlineSeconds"), Spell(b, "retryPeriodSeconds")
+	d, rd, rp := tree.Spell(b, "leaseDurationSeconds"), tree.Spell(b, "renewDeadlineSeconds"), tree.Spell(b, "retryPeriodSeconds")
 	values := fmt.Sprintf(" (%s %d, %s %d, %s %d)", d, duration/time.Second, rd, renew/time.Second, rp, retry/time.Second)
 	require := func(ok bool, key, message string) {
 		if !ok {
@@ -70,7 +71,7 @@ func (r *clusterReader) leaseTimes(k *Kubernetes, b *Node) {
 	}
 }
 
-func (r *clusterReader) etcd(b *Node) {
+func (r *clusterReader) etcd(b *tree.Node) {
 	e := decoded[Etcd](r.decoder, b, clusterKeys.key(backendEtcd), "cluster.etcd.")
 	r.c.Etcd = e
 	if e.TTL >= 3*time.Second && e.TTL <= 8*time.Second {
@@ -80,7 +81,7 @@ func (r *clusterReader) etcd(b *Node) {
 	secure, plain := false, endpoints == nil
 	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
-	} else if endpoints.Kind == List && len(endpoints.Items) == 0 {
+	} else if endpoints.Kind == tree.List && len(endpoints.Items) == 0 {
 		r.fail(endpoints.Pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
 	}
 	for i, item := range endpoints.Elements() {
@@ -125,7 +126,7 @@ func storeURL(address string) (scheme string, err error) {
 }
 
 // storeSecret reports whether a secret is set, and adds an error if it cannot be read.
-func (r *clusterReader) storeSecret(n *Node, key string) bool {
+func (r *clusterReader) storeSecret(n *tree.Node, key string) bool {
 	if !secretOf(n).IsSet() {
 		return false
 	}
@@ -135,7 +136,7 @@ func (r *clusterReader) storeSecret(n *Node, key string) bool {
 	return true
 }
 
-func (r *clusterReader) consul(b *Node) {
+func (r *clusterReader) consul(b *tree.Node) {
 	o := decoded[Consul](r.decoder, b, clusterKeys.key(backendConsul), "cluster.consul.")
 	r.c.Consul = o
 	scheme, err := storeURL(o.Address)
@@ -159,7 +160,7 @@ func (r *clusterReader) consul(b *Node) {
 }
 
 // tlsPair checks the TLS files of a store.
-func (r *clusterReader) tlsPair(b *Node, backend string, files TLSFiles, secure bool, what string) {
+func (r *clusterReader) tlsPair(b *tree.Node, backend string, files TLSFiles, secure bool, what string) {
 	if (files.Cert == "") != (files.Key == "") {
 		r.fail(b.Get("tls").Pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 )
@@ -88,7 +89,7 @@ func (r *clusterReader) peers() {
 	var alike []string
 	for i, item := range peers.Items {
 		n := item.Get("host")
-		if !n.Is(Scalar) {
+		if !n.Is(tree.Scalar) {
 			continue
 		}
 		host, port, err := splitHostPort(n.Text)
@@ -108,7 +109,7 @@ func (r *clusterReader) peers() {
 	if len(p.self) > 0 {
 		r.note(peers.Pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
-	elect := Spell(s, "electLeader")
+	elect := tree.Spell(s, "electLeader")
 	switch {
 	case len(p.hosts) > gossip.MaxPeers:
 		message := fmt.Sprintf("%d peers are listed, and at most %d are supported", len(p.hosts), gossip.MaxPeers)

@@ -1,5 +1,7 @@
 package config
 
+import "github.com/yacron2/yacron2/agent/config/tree"
+
 // collector is the Collector of one load, with the limits and findings that concern the load as a whole.
 type collector struct {
 	Collector
@@ -15,29 +17,29 @@ type collector struct {
 func newCollector() *collector { return &collector{Collector: *NewCollector()} }
 
 // noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
-func (c *collector) noEffect(parent *Node, path, when, hint string, keys ...string) {
+func (c *collector) noEffect(parent *tree.Node, path, when, hint string, keys ...string) {
 	for _, key := range keys {
 		if n := parent.Get(key); n != nil {
-			c.warn(n.Pos, path+key, Spell(n, key)+" has no effect "+when, hint)
+			c.warn(n.Pos, path+key, tree.Spell(n, key)+" has no effect "+when, hint)
 		}
 	}
 }
 
 // must reports that a value violates the constraint described by be.
-func (c *collector) must(n *Node, key, be string) {
-	c.fail(n.Pos, key, Spell(n, lastKey(key))+" must be "+be+", not "+quote(n.Text), "")
+func (c *collector) must(n *tree.Node, key, be string) {
+	c.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+quote(n.Text), "")
 }
 
 // exceeded rejects the configuration for its size. What follows is not read.
-func (c *collector) exceeded(src *Source, message string) {
+func (c *collector) exceeded(src *tree.Source, message string) {
 	if !c.full {
 		c.full = true
-		c.fail(InFile(src.Name), "", message, "run several agents, each with a subset of the jobs")
+		c.fail(tree.InFile(src.Name), "", message, "run several agents, each with a subset of the jobs")
 	}
 }
 
 // result returns the diagnostics with their masked lines. Those of the cluster section stay in the order of its rules,
 // general ones first.
-func (c *collector) result(cluster Pos) Diagnostics {
+func (c *collector) result(cluster tree.Pos) Diagnostics {
 	return c.Result(maskedLine, Section{Key: "cluster", At: cluster})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -60,20 +61,20 @@ func cutAssignment(line string) (name, value string, ok bool) {
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
 	Options
-	src *Source
+	src *tree.Source
 	crontabScope
-	assigned []Entry // variables that are not in the scope yet
+	assigned []tree.Entry // variables that are not in the scope yet
 	entries  []crontabEntry
 	problems Diagnostics
 
-	firstInUTC Pos // the first entry that needs a CRON_TZ
+	firstInUTC tree.Pos // the first entry that needs a CRON_TZ
 }
 
 // crontabScope holds the variables that are set above an entry. Consecutive entries share its nodes.
 type crontabScope struct {
-	variables   *Node // a mapping
-	environment *Node // the same as a list of pairs
-	settings    *Node // the crontabSettings among them, so that no entry searches all variables
+	variables   *tree.Node // a mapping
+	environment *tree.Node // the same as a list of pairs
+	settings    *tree.Node // the crontabSettings among them, so that no entry searches all variables
 }
 
 // crontabSettings are the variables that change how an entry is read.
@@ -84,32 +85,32 @@ var crontabSettings = []string{"SHELL", "PATH", "ENV", "BASH_ENV", "CRON_TZ", "T
 type crontabEntry struct {
 	schedule      string // in the syntax of package schedule
 	dayMatch      schedule.DayMatch
-	command       string    // as written, with the user until takeUsers
-	first         firstWord // of command; set by detectUsers
-	user          *Node     // nil without a user column
-	at, commandAt Pos
+	command       string     // as written, with the user until takeUsers
+	first         firstWord  // of command; set by detectUsers
+	user          *tree.Node // nil without a user column
+	at, commandAt tree.Pos
 	crontabScope
 
-	node  *Node  // the job as it would be written in YAML
-	quiet bool   // cronie's -n: only the output of a failed run is mailed
-	input string // standard input: the text after the first unescaped %
+	node  *tree.Node // the job as it would be written in YAML
+	quiet bool       // cronie's -n: only the output of a failed run is mailed
+	input string     // standard input: the text after the first unescaped %
 }
 
 // readEntries reads the entries of one crontab. The problems belong to single lines, and
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit. The only error is
 // ErrTooManyEntries.
-func readEntries(src *Source, options Options) ([]crontabEntry, Diagnostics, error) {
+func readEntries(src *tree.Source, options Options) ([]crontabEntry, Diagnostics, error) {
 	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
-		src.Text = blankComments(UnixLines(src.Text))
+		src.Text = blankComments(tree.UnixLines(src.Text))
 		if ps := checkText(src); ps != nil {
 			return nil, ps, nil
 		}
 	} else if !bytes.Contains(src.Text, []byte("\n")) {
-		src.Text = UnixLines(src.Text)
+		src.Text = tree.UnixLines(src.Text)
 	}
-	r := crontabReader{Options: options, src: src, variables: &Node{Kind: Mapping}, environment: &Node{Kind: List}}
+	r := crontabReader{Options: options, src: src, variables: &tree.Node{Kind: tree.Mapping}, environment: &tree.Node{Kind: tree.List}}
 	number, inherited := int32(0), 0
 	for raw := range bytes.Lines(src.Text) {
 		number++
@@ -118,7 +119,7 @@ func readEntries(src *Source, options Options) ([]crontabEntry, Diagnostics, err
 			continue
 		}
 		text := strings.TrimLeft(line, " \t")
-		at := Pos{src, number, int32(len(line)-len(text)) + 1}
+		at := tree.Pos{Src: src, Line: number, Column: int32(len(line)-len(text)) + 1}
 		if !utf8.ValidString(text) {
 			r.Out.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
@@ -131,10 +132,10 @@ func readEntries(src *Source, options Options) ([]crontabEntry, Diagnostics, err
 			return nil, nil, ErrTooManyEntries
 		}
 		if len(r.assigned) > 0 {
-			r.variables = MappingOf(Pos{}, LastEntries(r.variables.Entries, r.assigned)...)
+			r.variables = tree.MappingOf(tree.Pos{}, tree.LastEntries(r.variables.Entries, r.assigned)...)
 			r.environment = withVariables(r.environment, r.assigned)
-			r.assigned = slices.DeleteFunc(r.assigned, func(e Entry) bool { return !slices.Contains(crontabSettings, e.Key) })
-			r.settings, r.assigned = MappingOf(Pos{}, LastEntries(r.settings.Members(), r.assigned)...), nil
+			r.assigned = slices.DeleteFunc(r.assigned, func(e tree.Entry) bool { return !slices.Contains(crontabSettings, e.Key) })
+			r.settings, r.assigned = tree.MappingOf(tree.Pos{}, tree.LastEntries(r.settings.Members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.Entries); inherited > crontabMaxInherited && kind != configCrontab {
 			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
@@ -174,17 +175,17 @@ func readEntries(src *Source, options Options) ([]crontabEntry, Diagnostics, err
 }
 
 // withVariables returns a list of pairs in which the assigned variables are added or replaced.
-func withVariables(pairs *Node, assigned []Entry) *Node {
-	all := slices.Concat(pairs.Items, PairsOf(MappingOf(Pos{}, assigned...)).Items)
-	return &Node{Kind: List, Items: LastByKey(all, func(pair *Node) string { return pair.Str("key") })}
+func withVariables(pairs *tree.Node, assigned []tree.Entry) *tree.Node {
+	all := slices.Concat(pairs.Items, tree.PairsOf(tree.MappingOf(tree.Pos{}, assigned...)).Items)
+	return &tree.Node{Kind: tree.List, Items: tree.LastByKey(all, func(pair *tree.Node) string { return pair.Str("key") })}
 }
 
-func (r *crontabReader) fail(at Pos, message, hint string) {
+func (r *crontabReader) fail(at tree.Pos, message, hint string) {
 	r.problems = append(r.problems, syntaxError(at, message, hint))
 }
 
 // noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
-func (r *crontabReader) noCommand(at Pos, hint string) {
+func (r *crontabReader) noCommand(at tree.Pos, hint string) {
 	if r.Kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
@@ -202,7 +203,7 @@ func isComment(line string) bool {
 }
 
 // assign sets a variable for the entries below.
-func (r *crontabReader) assign(name, value string, at, valueAt Pos) {
+func (r *crontabReader) assign(name, value string, at, valueAt tree.Pos) {
 	if name == "" {
 		r.Out.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
 		return
@@ -218,7 +219,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt Pos) {
 		}
 	}
 	r.adviseVariable(name, value, at)
-	r.assigned = append(r.assigned, Entry{name, at, &Node{Pos: valueAt, Text: value}})
+	r.assigned = append(r.assigned, tree.Entry{Key: name, Pos: at, Value: &tree.Node{Pos: valueAt, Text: value}})
 }
 
 // zoned reports whether CRON_TZ sets the time zone of schedules. Debian's cron only passes it to the
@@ -226,7 +227,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt Pos) {
 func (r *crontabReader) zoned() bool { return r.Kind == configCrontab || !r.Machine.Debian() }
 
 // entry reads the schedule of a line.
-func (r *crontabReader) entry(text string, at Pos) {
+func (r *crontabReader) entry(text string, at tree.Pos) {
 	if len(text) > 1 && text[0] == '-' && text[1] != ' ' && text[1] != '\t' {
 		// An option of cronie: the run is not written to the system's log.
 		text, at = text[1:], at.Moved(1)
@@ -247,24 +248,24 @@ func (r *crontabReader) entry(text string, at Pos) {
 }
 
 // job builds the job node of an entry.
-func (r *crontabReader) job(e *crontabEntry, command string) *Node {
+func (r *crontabReader) job(e *crontabEntry, command string) *tree.Node {
 	name := r.JobName(int(e.at.Line))
 	r.adviseEntry(name, e)
-	n := MappingOf(e.at,
-		TextEntry("name", e.at, name),
-		TextEntry("command", e.commandAt, command),
-		TextEntry("schedule", e.at, e.schedule),
-		TextEntry("dayMatch", e.at, string(e.dayMatch)),
-		Entry{"environment", e.at, e.environment},
+	n := tree.MappingOf(e.at,
+		tree.TextEntry("name", e.at, name),
+		tree.TextEntry("command", e.commandAt, command),
+		tree.TextEntry("schedule", e.at, e.schedule),
+		tree.TextEntry("dayMatch", e.at, string(e.dayMatch)),
+		tree.Entry{Key: "environment", Pos: e.at, Value: e.environment},
 	)
 	if e.user != nil {
-		n.Set(Entry{"user", e.at, e.user})
+		n.Set(tree.Entry{Key: "user", Pos: e.at, Value: e.user})
 	}
 	if e.settings.Str("SHELL") != "" {
-		n.Set(Entry{"shell", e.at, e.settings.Get("SHELL")})
+		n.Set(tree.Entry{Key: "shell", Pos: e.at, Value: e.settings.Get("SHELL")})
 	}
 	if e.settings.Str("CRON_TZ") != "" && r.zoned() {
-		n.Set(Entry{"timezone", e.at, e.settings.Get("CRON_TZ")})
+		n.Set(tree.Entry{Key: "timezone", Pos: e.at, Value: e.settings.Get("CRON_TZ")})
 	}
 	return n
 }

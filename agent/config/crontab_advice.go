@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -14,7 +15,7 @@ import (
 var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns about variables with surprising behaviour.
-func (r *crontabReader) adviseVariable(name, value string, at Pos) {
+func (r *crontabReader) adviseVariable(name, value string, at tree.Pos) {
 	switch {
 	case name == "MAILTO" && value != "" && r.Kind == configCrontab && !r.Machine.HasSendmail():
 		r.Out.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -34,7 +35,7 @@ func isCronPath(path string) bool {
 }
 
 // reportCron marks the entries that a running cron reads, and reports them as a problem. at is the position of the section.
-func (m *machineCrontabs) reportCron(at Pos) {
+func (m *machineCrontabs) reportCron(at tree.Pos) {
 	if !slices.ContainsFunc(m.cfg.Jobs, isReadByCron) || !m.host.CronRuns() {
 		return
 	}

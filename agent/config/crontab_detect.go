@@ -3,13 +3,14 @@ package config
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // looksLikeCrontab recognises a crontab by its first line that is neither blank nor a comment. Variable
 // assignments count as a match if assignments is true, and are skipped otherwise.
 func looksLikeCrontab(text []byte, assignments bool) bool {
-	for line := range strings.Lines(string(UnixLines(text))) {
+	for line := range strings.Lines(string(tree.UnixLines(text))) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case matchAssignment(line) == nil:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -17,7 +18,7 @@ import (
 func assignEntryIDs(jobs []rawJob) {
 	byCommand := map[string][]rawJob{}
 	for _, r := range jobs {
-		if r.own.Src.Dialect == Crontab {
+		if r.own.Src.Dialect == tree.Crontab {
 			id := entryID(r)
 			byCommand[id] = append(byCommand[id], r)
 		}

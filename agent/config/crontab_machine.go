@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -25,7 +26,7 @@ import (
 type machineCrontabs struct {
 	*jobReader
 	mailer   *report.Mail // sends the output of jobs if there is no sendmail; may be nil
-	session  []Entry      // variables of every job
+	session  []tree.Entry // variables of every job
 	pam      *pam.Service
 	sessions memo[string, run.Session] // by account
 	kind     crontabKind               // of the file being read
@@ -38,7 +39,7 @@ type machineCrontabs struct {
 
 // crontabs reads the section, adds its jobs to the configuration and returns them. defaults are
 // those of the file with the section.
-func (jr *jobReader) crontabs(s *Entry, defaults *Node, formerAccounts map[string]uint32) []rawJob {
+func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts map[string]uint32) []rawJob {
 	if runtime.GOOS == "windows" {
 		jr.fail(s.Pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
@@ -46,7 +47,7 @@ func (jr *jobReader) crontabs(s *Entry, defaults *Node, formerAccounts map[strin
 	m := &machineCrontabs{jobReader: jr, formerAccounts: formerAccounts}
 	m.cfg.CrontabAccounts = map[string]uint32{}
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
-	m.session = append(m.session, TextEntry("PATH", Pos{}, m.defaultPath()))
+	m.session = append(m.session, tree.TextEntry("PATH", tree.Pos{}, m.defaultPath()))
 	for _, item := range s.Value.Get("system").Elements() {
 		m.path(item, "crontabs.system", systemCrontab)
 	}
@@ -59,8 +60,8 @@ func (jr *jobReader) crontabs(s *Entry, defaults *Node, formerAccounts map[strin
 }
 
 // path reads the crontab or the directory at one path of the section.
-func (m *machineCrontabs) path(n *Node, key string, kind crontabKind) {
-	if !n.Is(Scalar) {
+func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
+	if !n.Is(tree.Scalar) {
 		return
 	}
 	if !filepath.IsAbs(n.Text) {
@@ -82,7 +83,7 @@ func (m *machineCrontabs) path(n *Node, key string, kind crontabKind) {
 	case kind == systemCrontab:
 		m.readFile(root, root, kind)
 	default:
-		m.warn(InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
+		m.warn(tree.InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
 	}
 }
 
@@ -103,9 +104,9 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
 		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
-			m.note(InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
+			m.note(tree.InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
 		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
-			m.note(InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
+			m.note(tree.InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.readFile(path, root, kind)
 		}
@@ -126,7 +127,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 			m.ignore(path, "this crontab is not used: the account "+quote(account)+" cannot be looked up: "+err.Error(), "")
 			return
 		default:
-			m.warn(InFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
+			m.warn(tree.InFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
 			return
 		}
 		owner = as.UID
@@ -141,7 +142,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		return
 	}
 	text = readfile.UTF8(text)
-	src := &Source{Name: path, Path: path, Text: text, Dialect: Crontab}
+	src := &tree.Source{Name: path, Path: path, Text: text, Dialect: tree.Crontab}
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := *m.collector
 	*m.collector = *newCollector()
@@ -186,7 +187,7 @@ func correctionHint(first Diagnostic) string {
 
 // ignore warns that the jobs at a path do not run.
 func (m *machineCrontabs) ignore(path, message, hint string) {
-	m.add(InFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
+	m.add(tree.InFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
 }
 
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists. If the account has
@@ -208,7 +209,7 @@ func (m *machineCrontabs) account(name string) (Account, error) {
 
 // formerCrontabAccounts returns Config.CrontabAccounts from the previous load. After a restart, the accounts come from
 // the data directory.
-func (l *loader) formerCrontabAccounts(top *Node) map[string]uint32 {
+func (l *loader) formerCrontabAccounts(top *tree.Node) map[string]uint32 {
 	switch s := l.sources; {
 	case s.Previous != nil:
 		return s.Previous.CrontabAccounts

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -23,7 +24,7 @@ const crontabOutputLines = 100_000
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
 // user column.
 func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
-	user := cmp.Or(e.user, &Node{Pos: e.commandAt, Text: owner})
+	user := cmp.Or(e.user, &tree.Node{Pos: e.commandAt, Text: owner})
 	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
 		m.fail(user.Pos, "user", "there is no account "+quote(user.Text)+" on this machine", "")
@@ -32,9 +33,9 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	vars := m.variables(e, as)
 	_, err := m.host.localZone()
 	unnamedZone := err != nil && e.node.Get("timezone") == nil
-	set := func(key, text string) { e.node.Set(TextEntry(key, e.at, text)) }
-	e.node.Set(Entry{"user", e.at, user})
-	e.node.Set(Entry{"environment", e.at, PairsOf(vars)})
+	set := func(key, text string) { e.node.Set(tree.TextEntry(key, e.at, text)) }
+	e.node.Set(tree.Entry{Key: "user", Pos: e.at, Value: user})
+	e.node.Set(tree.Entry{Key: "environment", Pos: e.at, Value: tree.PairsOf(vars)})
 	set("clusterPolicy", jobspec.PolicyLocal)
 	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
 	set("captureStdout", "true")
@@ -62,17 +63,17 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 
 // variables returns the environment of a job as a mapping: the session's variables, cron's, then the
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
-func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *Node {
-	v := func(name, value string) Entry { return TextEntry(name, e.at, value) }
-	cron := []Entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
-	vars := slices.Concat(m.session, cron, e.variables.Entries, []Entry{v("LOGNAME", as.Login)})
+func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *tree.Node {
+	v := func(name, value string) tree.Entry { return tree.TextEntry(name, e.at, value) }
+	cron := []tree.Entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
+	vars := slices.Concat(m.session, cron, e.variables.Entries, []tree.Entry{v("LOGNAME", as.Login)})
 	if !m.host.Debian() {
 		vars = append(vars, v("USER", as.Login))
 	}
 	for i, old := range vars {
 		vars[i] = v(old.Key, old.Value.Text) // the entry is the origin of all of them
 	}
-	return MappingOf(e.at, LastEntries(vars)...)
+	return tree.MappingOf(e.at, tree.LastEntries(vars)...)
 }
 
 // ubuntu matches /etc/os-release of Ubuntu and its descendants, and oldUbuntu that of releases to 20.04.
@@ -89,7 +90,7 @@ func (m *machineCrontabs) defaultPath() string {
 		return "/usr/bin:/bin:/usr/sbin:/sbin"
 	case ubuntu().Match(release) && !oldUbuntu().Match(release):
 		// Its cron runs with -P and sets no PATH. The fallback is that of systemd's services.
-		return cmp.Or(MappingOf(Pos{}, LastEntries(m.session)...).Str("PATH"), "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+		return cmp.Or(tree.MappingOf(tree.Pos{}, tree.LastEntries(m.session)...).Str("PATH"), "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
 	return "/usr/bin:/bin"
 }

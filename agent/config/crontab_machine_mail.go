@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -15,7 +16,7 @@ var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment, and server
 // is CronMail.Server.
-func (jr *jobReader) mailHooks(e crontabEntry, vars *Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
+func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
 	to := jr.address(vars, "MAILTO")
 	if vars.Get("MAILTO") == nil {
 		to = as.Login
@@ -71,7 +72,7 @@ var plainReference = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 
 // address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
 // job's variables: the agent's may be secret.
-func (jr *jobReader) address(vars *Node, name string) string {
+func (jr *jobReader) address(vars *tree.Node, name string) string {
 	const most = 254
 	text := vars.Str(name)
 	if jr.host.Debian() || len(text) > most {
@@ -88,7 +89,7 @@ func (jr *jobReader) address(vars *Node, name string) string {
 }
 
 // defaultMail returns the mail reporter of the defaults, nil if they have none.
-func (m *machineCrontabs) defaultMail(defaults *Node) *report.Mail {
+func (m *machineCrontabs) defaultMail(defaults *tree.Node) *report.Mail {
 	if hook, r := defaultMailReport(defaults); r != nil {
 		return m.mail(r, "defaults."+hook+".report.mail")
 	}
@@ -97,7 +98,7 @@ func (m *machineCrontabs) defaultMail(defaults *Node) *report.Mail {
 
 // defaultMailReport returns the first hook of the defaults that sends mail, and its report section. That is nil if
 // there is no such hook.
-func defaultMailReport(defaults *Node) (hook string, section *Node) {
+func defaultMailReport(defaults *tree.Node) (hook string, section *tree.Node) {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
 		if r := defaults.Get(hook).Get("report"); r.Get("mail") != nil {
 			return hook, r

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -36,7 +37,7 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 		Debian: m.host.Debian(),
 	})
 	for _, n := range service.Notes {
-		at := InFile(n.File)
+		at := tree.InFile(n.File)
 		at.Line = int32(n.Line)
 		m.note(at, "", n.Message, "")
 	}
@@ -44,13 +45,13 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 }
 
 // sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
-func (m *machineCrontabs) sessionVariables() (vars []Entry) {
+func (m *machineCrontabs) sessionVariables() (vars []tree.Entry) {
 	for _, name := range pam.EnvironmentFiles {
 		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
 			if variable, value, _ := cutAssignment(line); variable != "" {
-				vars = append(vars, TextEntry(variable, Pos{}, strings.Trim(value, `"'`)))
+				vars = append(vars, tree.TextEntry(variable, tree.Pos{}, strings.Trim(value, `"'`)))
 			}
 		}
 	}
@@ -58,7 +59,7 @@ func (m *machineCrontabs) sessionVariables() (vars []Entry) {
 }
 
 // addSession gives a job what PAM gives it under cron. user is where its account is named.
-func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *Node) {
+func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *tree.Node) {
 	if !m.host.Debian() && m.kind == systemCrontab && *as.UID == 0 {
 		return // cronie does not use PAM for these
 	}
@@ -67,6 +68,6 @@ func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *Node)
 	})
 	c.Expires, c.Expired = m.pam.Expiry(as.Login)
 	if c.Refusal(m.host.now) != "" {
-		m.warn(InFile(user.Src.Path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
+		m.warn(tree.InFile(user.Src.Path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
 	}
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -18,7 +19,7 @@ type Options struct {
 	ParseSchedule func(text string, rule schedule.DayMatch) (*schedule.Schedule, error)
 	// InUTC is called for each entry of a ConfigFile whose times depend on the zone, but which has no CRON_TZ. first is
 	// the position of the first such entry, and entry contains the schedule and the command.
-	InUTC func(first Pos, entry string)
+	InUTC func(first tree.Pos, entry string)
 }
 
 // Machine has the facts about a machine that decide what its cron would make of a line.

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -20,17 +21,17 @@ const maxOverridePatterns = 1000
 
 // override is one item of crontabs.overrides.
 type override struct {
-	patterns []*Node
-	settings *Node // a mapping with overridableKeys
+	patterns []*tree.Node
+	settings *tree.Node // a mapping with overridableKeys
 }
 
 // applyOverrides applies crontabs.overrides to the entries, which must have their final names.
-func (m *machineCrontabs) applyOverrides(section *Node) {
+func (m *machineCrontabs) applyOverrides(section *tree.Node) {
 	overrides := m.readOverrides(section)
 	if len(overrides) == 0 || m.ErrorCount() > 0 { // an invalid value would be reported again for each entry
 		return
 	}
-	settings := map[string]*Node{} // by job name
+	settings := map[string]*tree.Node{} // by job name
 	for _, entry := range m.jobs {
 		settings[entry.job.Name] = nil
 	}
@@ -50,11 +51,11 @@ func (m *machineCrontabs) applyOverrides(section *Node) {
 }
 
 // readOverrides reads and checks the items of crontabs.overrides.
-func (m *machineCrontabs) readOverrides(section *Node) (overrides []override) {
+func (m *machineCrontabs) readOverrides(section *tree.Node) (overrides []override) {
 	patternCount := 0
 	for _, item := range section.Elements() {
 		patterns := item.Get("jobs")
-		if !patterns.Is(List) {
+		if !patterns.Is(tree.List) {
 			continue // The checker has reported the item.
 		}
 		if len(patterns.Items) == 0 {
@@ -67,7 +68,7 @@ func (m *machineCrontabs) readOverrides(section *Node) (overrides []override) {
 		}
 
 		settings := item.Clone()
-		settings.Entries = slices.DeleteFunc(settings.Entries, func(e Entry) bool { return overridableKeys.key(e.Key) == nil })
+		settings.Entries = slices.DeleteFunc(settings.Entries, func(e tree.Entry) bool { return overridableKeys.key(e.Key) == nil })
 		m.checkOverride(settings)
 		overrides = append(overrides, override{patterns.Items, settings})
 	}
@@ -76,21 +77,21 @@ func (m *machineCrontabs) readOverrides(section *Node) (overrides []override) {
 
 // checkOverride checks the values of an override even if it matches no entry. Otherwise a later edit of a crontab
 // could make the whole configuration invalid.
-func (m *machineCrontabs) checkOverride(settings *Node) {
+func (m *machineCrontabs) checkOverride(settings *tree.Node) {
 	sample := new(m.defaultJob)
 	sample.Local = true
-	m.override(rawJob{own: MappingOf(settings.Pos), job: sample}, settings)
+	m.override(rawJob{own: tree.MappingOf(settings.Pos), job: sample}, settings)
 
 	stderr := settings.Get("failsWhen").Get("producesStderr")
 	if enabled, _ := parseBool(textOr(stderr, "")); enabled {
 		m.warn(stderr.Pos, "crontabs.overrides.failsWhen.producesStderr",
-			Spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
-			"to treat any output as a failure, set "+Spell(stderr, "producesStdout"))
+			tree.Spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
+			"to treat any output as a failure, set "+tree.Spell(stderr, "producesStdout"))
 	}
 }
 
 // mergeIntoMatches merges the settings of an override into the settings of each entry that matches a pattern.
-func (m *machineCrontabs) mergeIntoMatches(byName map[string]*Node, pattern, settings *Node) {
+func (m *machineCrontabs) mergeIntoMatches(byName map[string]*tree.Node, pattern, settings *tree.Node) {
 	matched := false
 	for name, earlier := range byName {
 		if jobset.Match(pattern.Text, name) {
@@ -105,7 +106,7 @@ func (m *machineCrontabs) mergeIntoMatches(byName map[string]*Node, pattern, set
 }
 
 // override adds settings to an entry that has already been built.
-func (m *machineCrontabs) override(entry rawJob, settings *Node) {
+func (m *machineCrontabs) override(entry rawJob, settings *tree.Node) {
 	b := &jobBuilder{m.jobReader, &entry, settings}
 	b.readKeys()
 	b.uses()
@@ -116,7 +117,7 @@ func (m *machineCrontabs) override(entry rawJob, settings *Node) {
 }
 
 // overriddenSettings lists the overridden keys of an entry for its Definition.
-func overriddenSettings(job *jobspec.Job, settings *Node) []Setting {
+func overriddenSettings(job *jobspec.Job, settings *tree.Node) []Setting {
 	d := Definition{Job: job}
 	walk("", overridableKeys, settings, d.addValue)
 	return d.Settings

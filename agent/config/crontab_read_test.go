@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -28,7 +29,7 @@ func (testMachine) ZoneName() string              { return "UTC" }
 // crontabText formats a parsed crontab: one line per job, then the diagnostics.
 func crontabText(t *testing.T, kind crontabKind, host testMachine, text string) string {
 	t.Helper()
-	jobs, problems, err := readEntries(&Source{Name: "c", Path: "/c", Text: []byte(text), Dialect: Crontab}, Options{
+	jobs, problems, err := readEntries(&tree.Source{Name: "c", Path: "/c", Text: []byte(text), Dialect: tree.Crontab}, Options{
 		Kind: kind, Machine: host, Out: NewCollector(), MaxEntries: 100, ParseSchedule: schedule.Parse,
 		JobName: func(line int) string { return fmt.Sprint("c:", line) },
 	})

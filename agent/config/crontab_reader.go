@@ -7,13 +7,14 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // parseCrontab reads a crontab among the files of the configuration.
-func (jr *jobReader) parseCrontab(src *Source) (*Node, Diagnostics) {
+func (jr *jobReader) parseCrontab(src *tree.Source) (*tree.Node, Diagnostics) {
 	jobs, problems := jr.readCrontab(src, configCrontab)
-	items := &Node{Kind: List, Pos: Pos{src, 1, 1}}
+	items := &tree.Node{Kind: tree.List, Pos: tree.Pos{Src: src, Line: 1, Column: 1}}
 	for i, j := range jobs {
 		if i > 0 && j.environment == jobs[i-1].environment {
 			repeated := *j.environment
@@ -25,11 +26,11 @@ func (jr *jobReader) parseCrontab(src *Source) (*Node, Diagnostics) {
 		}
 		items.Items = append(items.Items, j.node)
 	}
-	return MappingOf(items.Pos, Entry{"jobs", items.Pos, items}), problems
+	return tree.MappingOf(items.Pos, tree.Entry{Key: "jobs", Pos: items.Pos, Value: items}), problems
 }
 
 // readCrontab reads the entries of one crontab by the rules of this machine.
-func (jr *jobReader) readCrontab(src *Source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+func (jr *jobReader) readCrontab(src *tree.Source, kind crontabKind) ([]crontabEntry, Diagnostics) {
 	options := Options{
 		Kind: kind, Machine: cronHost{jr.host}, Out: &jr.Collector, MaxEntries: MaxJobs, ParseSchedule: jr.schedules.parse,
 		JobName: func(line int) string { return machineJobName(src.Path, strconv.Itoa(line)) },
@@ -37,7 +38,7 @@ func (jr *jobReader) readCrontab(src *Source, kind crontabKind) ([]crontabEntry,
 	if kind == configCrontab {
 		options.JobName = func(line int) string { return filepath.Base(src.Path) + ":" + strconv.Itoa(line) }
 		if zone := jr.host.zoneOtherThanUTC(); zone != "" {
-			options.InUTC = func(first Pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
+			options.InUTC = func(first tree.Pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
 		}
 	}
 	entries, problems, err := readEntries(src, options)
@@ -49,7 +50,7 @@ func (jr *jobReader) readCrontab(src *Source, kind crontabKind) ([]crontabEntry,
 
 // markEntryInUTC marks an entry that runs in UTC, whereas cron would use the machine's zone. All entries of a file are
 // reported at the position of the first, because one line corrects them all.
-func (jr *jobReader) markEntryInUTC(first Pos, entry, zone string) {
+func (jr *jobReader) markEntryInUTC(first tree.Pos, entry, zone string) {
 	jr.ambiguities.mark(jr.collector, ambiguity{
 		at: first, key: "schedule", owner: first.Src.Path, value: entry,
 		message: "without CRON_TZ, this crontab uses UTC, but cron would use the machine's zone, " + zone,

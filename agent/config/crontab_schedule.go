@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -32,7 +33,7 @@ func (r *crontabReader) beginsCommand(word string) bool {
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
 // nothing after the first word that is not a time field: commands may hold passwords.
-func (r *crontabReader) cutSchedule(text string, at Pos) (schedule, rest string, ok bool) {
+func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest string, ok bool) {
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)
 		if word, _ := cutWord(rest); isTimeField(word) && !r.beginsCommand(word) {

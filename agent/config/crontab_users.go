@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -152,7 +153,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		case rest == "":
 			r.noCommand(e.commandAt, quote(word)+" is read as the account: write five time fields, the account and the command")
 		default:
-			e.user = &Node{Pos: e.commandAt, Text: word}
+			e.user = &tree.Node{Pos: e.commandAt, Text: word}
 			e.commandAt = e.commandAt.Moved(len(e.command) - len(rest))
 			e.command = rest
 			kept = append(kept, e)

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // The successor's section `dags` is translated here: each task becomes a job named DAG.TASK. Keys that jobs
@@ -25,7 +27,7 @@ var (
 )
 
 // addDAGs adds the tasks of a `dags` section to a file as jobs.
-func (r *fileReader) addDAGs(f *file, section checker, dags *Node) {
+func (r *fileReader) addDAGs(f *file, section checker, dags *tree.Node) {
 	if !section.check(dags, listOf("dags", freeValue)) {
 		return
 	}
@@ -36,11 +38,11 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *Node) {
 			continue
 		}
 		if dag.Get("schedule") == nil {
-			inherited = append(inherited, TextEntry("schedule", dag.Pos, manualOnly))
+			inherited = append(inherited, tree.TextEntry("schedule", dag.Pos, manualOnly))
 		}
 		name, tasks := dag.Get("name").Text, listed(dag.Get("tasks"), listOf("", taskKeys)).Items
 		if slices.ContainsFunc(tasks, firstApproval) {
-			start := MappingOf(dag.Pos, TextEntry("id", dag.Pos, startTask), TextEntry("command", dag.Pos, "exit 0"))
+			start := tree.MappingOf(dag.Pos, tree.TextEntry("id", dag.Pos, startTask), tree.TextEntry("command", dag.Pos, "exit 0"))
 			tasks = append(slices.Clip(tasks), start)
 		}
 		retain, _ := intOf(dag.Get("retainRuns")) // already checked
@@ -54,8 +56,8 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *Node) {
 }
 
 // refusesShortRetry reports a job's short key for retries among the entries that a DAG or a task passes on.
-func (c checker) refusesShortRetry(entries []Entry) bool {
-	i := slices.IndexFunc(entries, func(e Entry) bool { return e.Key == "retries" || e.Key == "retryDelay" })
+func (c checker) refusesShortRetry(entries []tree.Entry) bool {
+	i := slices.IndexFunc(entries, func(e tree.Entry) bool { return e.Key == "retries" || e.Key == "retryDelay" })
 	if i >= 0 {
 		e := entries[i]
 		c.at(step{key: e.Key}).fail(e.Pos, e.Key+" is not valid at this place in dags", "set retries and retryDelaySeconds in each task")
@@ -64,32 +66,32 @@ func (c checker) refusesShortRetry(entries []Entry) bool {
 }
 
 // firstApproval reports whether a task is an approval without dependencies.
-func firstApproval(task *Node) bool {
+func firstApproval(task *tree.Node) bool {
 	return task.Str("type") == "approval" && len(task.Get("dependsOn").Elements()) == 0
 }
 
 // taskJob makes a job of a task. own and inherited are the keys of the task and of its DAG that are passed on.
-func taskJob(dag string, task *Node, own, inherited []Entry) *Node {
-	job := MappingOf(task.Pos)
-	add := func(e Entry) {
+func taskJob(dag string, task *tree.Node, own, inherited []tree.Entry) *tree.Node {
+	job := tree.MappingOf(task.Pos)
+	add := func(e tree.Entry) {
 		if jobKeys.writtenKey(e.Key) == nil || job.Get(e.Key) == nil {
 			job.Entries = append(job.Entries, e)
 		}
 	}
-	add(TextEntry("name", task.Get("id").Pos, dag+"."+task.Get("id").Text))
+	add(tree.TextEntry("name", task.Get("id").Pos, dag+"."+task.Get("id").Text))
 	after := taskAfter(dag, task)
 	if len(after.Items) > 0 {
-		add(Entry{"after", after.Pos, after})
+		add(tree.Entry{Key: "after", Pos: after.Pos, Value: after})
 	}
 	kind := task.Str("type")
-	onFailure := Node{Kind: Mapping, Pos: task.Pos}
+	onFailure := tree.Node{Kind: tree.Mapping, Pos: task.Pos}
 	for _, e := range own {
 		switch {
 		case e.Key == "type" && kind == "approval":
-			add(TextEntry("approval", e.Pos, "true"))
+			add(tree.TextEntry("approval", e.Pos, "true"))
 		case e.Key == "type" && (kind == "sensor" || kind == "command" || kind == "task"):
 		case e.Key == "onFailure" && kind == "sensor": // only the last attempt of a sensor is a failure
-			add(Entry{"onPermanentFailure", e.Pos, e.Value})
+			add(tree.Entry{Key: "onPermanentFailure", Pos: e.Pos, Value: e.Value})
 		case e.Key == "onFailure":
 			onFailure = *e.Value
 		default:
@@ -97,12 +99,12 @@ func taskJob(dag string, task *Node, own, inherited []Entry) *Node {
 		}
 	}
 	if onFailure.Get("retry") == nil {
-		onFailure.Entries = append(slices.Clip(onFailure.Entries), Entry{"retry", task.Pos, taskRetry(task, kind == "sensor")})
+		onFailure.Entries = append(slices.Clip(onFailure.Entries), tree.Entry{Key: "retry", Pos: task.Pos, Value: taskRetry(task, kind == "sensor")})
 	}
-	add(Entry{"onFailure", task.Pos, &onFailure})
+	add(tree.Entry{Key: "onFailure", Pos: task.Pos, Value: &onFailure})
 	if kind == "sensor" { // only the exit code counts
-		add(Entry{"failsWhen", task.Pos, MappingOf(task.Pos,
-			TextEntry("producesStdout", task.Pos, "false"), TextEntry("producesStderr", task.Pos, "false"), TextEntry("nonzeroReturn", task.Pos, "true"))})
+		add(tree.Entry{Key: "failsWhen", Pos: task.Pos, Value: tree.MappingOf(task.Pos,
+			tree.TextEntry("producesStdout", task.Pos, "false"), tree.TextEntry("producesStderr", task.Pos, "false"), tree.TextEntry("nonzeroReturn", task.Pos, "true"))})
 	}
 	for _, e := range inherited {
 		applies := len(after.Items) == 0 || e.Key == "clusterPolicy" || e.Key == "enabled" || e.Key == "nodes"
@@ -114,21 +116,21 @@ func taskJob(dag string, task *Node, own, inherited []Entry) *Node {
 }
 
 // taskAfter returns the list of the jobs that a task follows.
-func taskAfter(dag string, task *Node) *Node {
-	after := &Node{Kind: List, Pos: task.Pos}
+func taskAfter(dag string, task *tree.Node) *tree.Node {
+	after := &tree.Node{Kind: tree.List, Pos: task.Pos}
 	if firstApproval(task) {
-		after.Items = []*Node{{Pos: task.Pos, Text: dag + "." + startTask}}
+		after.Items = []*tree.Node{{Pos: task.Pos, Text: dag + "." + startTask}}
 	} else if before := task.Get("dependsOn"); before != nil {
 		after.Pos = before.Pos
 		for _, id := range before.Items {
-			after.Items = append(after.Items, &Node{Pos: id.Pos, Text: dag + "." + id.Text})
+			after.Items = append(after.Items, &tree.Node{Pos: id.Pos, Text: dag + "." + id.Text})
 		}
 	}
 	return after
 }
 
 // taskRetry returns the retry section of a task: a constant delay, regardless of defaults.
-func taskRetry(task *Node, sensor bool) *Node {
+func taskRetry(task *tree.Node, sensor bool) *tree.Node {
 	number := func(key string, fallback float64) float64 {
 		if x, ok := parseSeconds(task.Str(key)); ok {
 			return x
@@ -146,10 +148,10 @@ func taskRetry(task *Node, sensor bool) *Node {
 	if most == 0 {
 		delay, longest, growth = 1, 300, 2 // the built-in values, for the same job-set ID as a job without retries
 	}
-	value := func(key string, x float64) Entry {
-		return TextEntry(key, task.Pos, strconv.FormatFloat(x, 'f', -1, 64))
+	value := func(key string, x float64) tree.Entry {
+		return tree.TextEntry(key, task.Pos, strconv.FormatFloat(x, 'f', -1, 64))
 	}
-	return MappingOf(task.Pos,
+	return tree.MappingOf(task.Pos,
 		value("maximumRetries", most), value("initialDelay", delay), value("maximumDelay", longest), value("backoffMultiplier", growth), value("jitter", jitter),
 	)
 }

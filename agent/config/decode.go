@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -26,12 +27,12 @@ type decoder struct {
 	trial         bool // see Sources
 	templates     memo[string, *string]
 	checkedURLs   memo[Secret, struct{}]
-	values        map[*Node]any // see shared
+	values        map[*tree.Node]any // see shared
 }
 
 // shared returns what read makes of a node, and the same value for all jobs that inherit the node.
 // A value with problems is read again, because they are counted for each job.
-func shared[T any](d *decoder, n *Node, read func() *T) *T {
+func shared[T any](d *decoder, n *tree.Node, read func() *T) *T {
 	v, known := d.values[n].(*T)
 	if problems := d.Count(); !known {
 		if v = read(); d.Count() == problems {
@@ -44,7 +45,7 @@ func shared[T any](d *decoder, n *Node, read func() *T) *T {
 // decode stores each key of a mapping, or its default, in the field of the same name of the struct
 // that to points to. path is that of the mapping, with a trailing dot. The caller handles keys without
 // a field and unsupported types. The checker has already reported malformed values.
-func (d *decoder) decode(n *Node, f *field, path string, to any) {
+func (d *decoder) decode(n *tree.Node, f *field, path string, to any) {
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
 	for _, k := range f.keys {
@@ -52,23 +53,23 @@ func (d *decoder) decode(n *Node, f *field, path string, to any) {
 		switch {
 		case !ok:
 		case k.fallback != nil:
-			d.store(&Node{Text: *k.fallback}, k, path, v.Field(index))
+			d.store(&tree.Node{Text: *k.fallback}, k, path, v.Field(index))
 		case k.implied:
-			d.store(&Node{Kind: Mapping}, k, path, v.Field(index))
+			d.store(&tree.Node{Kind: tree.Mapping}, k, path, v.Field(index))
 		}
 	}
 	d.overlay(n, f, path, to)
 }
 
 // decoded returns a new value that decode has filled.
-func decoded[T any](d *decoder, n *Node, f *field, path string) *T {
+func decoded[T any](d *decoder, n *tree.Node, f *field, path string) *T {
 	to := new(T)
 	d.decode(n, f, path, to)
 	return to
 }
 
 // overlay is decode without the fallbacks.
-func (d *decoder) overlay(n *Node, f *field, path string, to any) {
+func (d *decoder) overlay(n *tree.Node, f *field, path string, to any) {
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
 	for _, e := range n.Members() {
@@ -79,7 +80,7 @@ func (d *decoder) overlay(n *Node, f *field, path string, to any) {
 }
 
 // store stores one value and checks its range.
-func (d *decoder) store(n *Node, k *field, path string, v reflect.Value) {
+func (d *decoder) store(n *tree.Node, k *field, path string, v reflect.Value) {
 	key := path + k.name
 	inRange := func(x float64) float64 {
 		if !k.bounds.allow(x) {
@@ -114,21 +115,21 @@ func (d *decoder) store(n *Node, k *field, path string, v reflect.Value) {
 	case *[]int:
 		*to = d.exitCodes(n, k, key)
 	case *[]string:
-		if n.Kind == List {
+		if n.Kind == tree.List {
 			*to = texts(n.Items)
 		}
 	default:
 		switch {
-		case n.Kind == Mapping && v.Kind() == reflect.Struct:
+		case n.Kind == tree.Mapping && v.Kind() == reflect.Struct:
 			d.decode(n, k, key+".", v.Addr().Interface())
-		case n.Kind == Scalar && v.Kind() == reflect.String && (n.Text != "" || k.fallback == nil || k.empty):
+		case n.Kind == tree.Scalar && v.Kind() == reflect.String && (n.Text != "" || k.fallback == nil || k.empty):
 			v.SetString(n.Text)
 		}
 	}
 }
 
 // exitCodes reads a list of exit codes other than 0, and checks their range. The result is sorted and has no duplicates.
-func (d *decoder) exitCodes(n *Node, k *field, key string) (set []int) {
+func (d *decoder) exitCodes(n *tree.Node, k *field, key string) (set []int) {
 	for _, item := range n.Items {
 		x, ok := intOf(item)
 		if ok && (x == 0 || !k.elem.bounds.allow(float64(x))) {
@@ -167,16 +168,16 @@ func targets(to reflect.Type, from *field) map[string]int {
 }
 
 // boolOf stores the value of n if it is a boolean.
-func boolOf(n *Node, to *bool) {
+func boolOf(n *tree.Node, to *bool) {
 	if v, ok := parseBool(textOr(n, "")); ok {
 		*to = v
 	}
 }
 
-func intOf(n *Node) (int, bool) { return parseInt(textOr(n, "")) }
+func intOf(n *tree.Node) (int, bool) { return parseInt(textOr(n, "")) }
 
 // textOr returns the text of a key, or a default if the key is absent or blank.
-func textOr(n *Node, fallback string) string {
+func textOr(n *tree.Node, fallback string) string {
 	if n == nil || n.Text == "" {
 		return fallback
 	}
@@ -261,4 +262,6 @@ func seconds(s float64) time.Duration {
 func number(f float64) string { return strconv.FormatFloat(f, 'g', -1, 64) }
 
 // texts returns the text of each node. The result is never nil.
-func texts(nodes []*Node) []string { return lists.Map(nodes, func(n *Node) string { return n.Text }) }
+func texts(nodes []*tree.Node) []string {
+	return lists.Map(nodes, func(n *tree.Node) string { return n.Text })
+}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -178,7 +179,7 @@ func entryDefinition(job *jobspec.Job, overrides []Setting) Definition {
 // define is the end of a portable load.
 func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	if l.full {
-		return nil, l.result(Pos{})
+		return nil, l.result(tree.Pos{})
 	}
 	jobs, all, _ := l.gather(roots)
 	l.readAlertSections(all)
@@ -187,13 +188,13 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	}
 	l.jobs.read(jobs)
 	if l.ErrorCount() > 0 {
-		return nil, l.result(Pos{})
+		return nil, l.result(tree.Pos{})
 	}
 	list := make([]Definition, len(jobs))
 	for i, r := range jobs {
 		list[i] = r.definition()
 	}
-	return list, l.result(Pos{})
+	return list, l.result(tree.Pos{})
 }
 
 // definition lists the keys of a job that was built.
@@ -216,7 +217,7 @@ func (r rawJob) definition() Definition {
 }
 
 // addKey adds a key of the job. Some are compared by their effect, which depends on other files too.
-func (d *Definition) addKey(k *field, n *Node) {
+func (d *Definition) addKey(k *field, n *tree.Node) {
 	if n == nil {
 		return
 	}
@@ -249,14 +250,14 @@ func (d *Definition) addKey(k *field, n *Node) {
 }
 
 // addValue is the visitor of walk. It adds a scalar, or a list of them.
-func (d *Definition) addValue(path string, f *field, n *Node) (descend bool) {
+func (d *Definition) addValue(path string, f *field, n *tree.Node) (descend bool) {
 	switch {
 	case n == nil:
-	case n.Kind == Scalar:
+	case n.Kind == tree.Scalar:
 		if text := normalText(f, n.Text); f.fallback == nil || f.explicit || d.overridesImplied(path) || text != normalText(f, *f.fallback) {
 			d.add(path, text, f.sensitive)
 		}
-	case n.Kind == List && !f.pairs && !slices.ContainsFunc(n.Items, func(item *Node) bool { return item.Kind != Scalar }):
+	case n.Kind == tree.List && !f.pairs && !slices.ContainsFunc(n.Items, func(item *tree.Node) bool { return item.Kind != tree.Scalar }):
 		d.add(path, listText(texts(n.Items)), f.sensitive || f.listElem().sensitive)
 	default:
 		return true

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -42,13 +43,13 @@ type Diagnostic struct {
 	// hidden means that nothing of the line may be shown.
 	hidden bool `json:"-"`
 	// at is the position of the problem until Collector.Result has made the excerpts.
-	at Pos `json:"-"`
+	at tree.Pos `json:"-"`
 
 	caret int // characters of Source before the caret; -1: none
 }
 
 // syntaxError returns an error that prevents a file from being parsed.
-func syntaxError(at Pos, message, hint string) Diagnostic {
+func syntaxError(at tree.Pos, message, hint string) Diagnostic {
 	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at}
 }
 
@@ -95,7 +96,7 @@ func (d Diagnostic) prefix() string {
 type Diagnostics []Diagnostic
 
 // syntaxDiagnostics returns a list of one syntax error.
-func syntaxDiagnostics(at Pos, message, hint string) Diagnostics {
+func syntaxDiagnostics(at tree.Pos, message, hint string) Diagnostics {
 	return Diagnostics{syntaxError(at, message, hint)}
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // maxDiagnostics limits how many problems of each severity one load keeps: a file
@@ -13,7 +15,7 @@ const maxDiagnostics = 1000
 
 // maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
 // whole line, which may be a whole generated file. Further problems in it have no excerpt.
-const maxMasked = 10 * MaxLineText
+const maxMasked = 10 * tree.MaxLineText
 
 // Collector gathers diagnostics, and merges those that differ only in Diagnostic.Job.
 type Collector struct {
@@ -60,14 +62,14 @@ type seenKey struct {
 }
 
 type familyKey struct {
-	at          Pos
+	at          tree.Pos
 	family, key string
 	severity    Severity
 }
 
 // messageInFamily returns the message under which a problem is counted. A message can contain a value that differs
 // within a family, so a job takes the message that an earlier job of its definition had at the same place.
-func (c *Collector) messageInFamily(at Pos, d Diagnostic) string {
+func (c *Collector) messageInFamily(at tree.Pos, d Diagnostic) string {
 	key := familyKey{at, c.familyOf[d.Job], d.Key, d.Severity}
 	if key.family == "" {
 		return d.Message
@@ -83,7 +85,7 @@ func (c *Collector) messageInFamily(at Pos, d Diagnostic) string {
 }
 
 // add records one problem at a position.
-func (c *Collector) add(at Pos, d Diagnostic) {
+func (c *Collector) add(at tree.Pos, d Diagnostic) {
 	if at.Src != nil {
 		d.File, d.Line, d.Column = at.Src.Name, int(at.Line), int(at.Column)
 	}
@@ -113,22 +115,22 @@ func (c *Collector) add(at Pos, d Diagnostic) {
 }
 
 // fail records an error.
-func (c *Collector) fail(at Pos, key, message, hint string) {
+func (c *Collector) fail(at tree.Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
 }
 
 // failHidden reports a problem in a line that may hold a secret, and does not show the line.
-func (c *Collector) failHidden(at Pos, key, message string) {
+func (c *Collector) failHidden(at tree.Pos, key, message string) {
 	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
 }
 
 // warn records a warning.
-func (c *Collector) warn(at Pos, key, message, hint string) {
+func (c *Collector) warn(at tree.Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
 }
 
 // note records a note.
-func (c *Collector) note(at Pos, key, message, hint string) {
+func (c *Collector) note(at tree.Pos, key, message, hint string) {
 	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
 }
 
@@ -142,7 +144,7 @@ func (c *Collector) addAll(problems Diagnostics) {
 // Section is a top-level key and its position. The zero value is no section.
 type Section struct {
 	Key string
-	At  Pos
+	At  tree.Pos
 }
 
 // contains reports whether a diagnostic is about a key below the section.
@@ -157,17 +159,17 @@ func (c *Collector) Result(mask Masker, unsorted Section) Diagnostics {
 	for _, d := range c.list {
 		files[d.File] = cmp.Or(files[d.File], len(files)+1)
 	}
-	masked := map[Pos]int{} // bytes, by line
+	masked := map[tree.Pos]int{} // bytes, by line
 	for i := range c.list {
 		d := &c.list[i]
-		if line := (Pos{Src: d.at.Src, Line: d.at.Line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
+		if line := (tree.Pos{Src: d.at.Src, Line: d.at.Line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
 			d.Source, d.caret = excerpt(line.Src, d.Line, d.Column, mask)
 			masked[line] += len(line.Src.Line(d.Line))
 		}
 		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
 			d.Hint = hintInvisible(d.at.Src.Line(d.Line), d.Hint)
 		}
-		d.at = Pos{} // diagnostics outlive the load and must not keep the files in memory
+		d.at = tree.Pos{} // diagnostics outlive the load and must not keep the files in memory
 	}
 	line := func(d *Diagnostic) int {
 		if unsorted.contains(d) {

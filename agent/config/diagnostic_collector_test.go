@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // validate -strict fails on warnings, so notes must neither cause nor displace one.
@@ -11,10 +13,10 @@ func TestManyNotesLeaveTheWarningsAlone(t *testing.T) {
 	for warnings := range 2 {
 		out := NewCollector()
 		for i := range maxDiagnostics + 5 {
-			out.note(Pos{}, "", fmt.Sprint("note ", i), "")
+			out.note(tree.Pos{}, "", fmt.Sprint("note ", i), "")
 		}
 		for range warnings {
-			out.warn(Pos{}, "", "real", "")
+			out.warn(tree.Pos{}, "", "real", "")
 		}
 		ds := out.Result(nil, Section{})
 		if got := ds.Warnings().Reasons(); got != strings.Repeat("real", warnings) || ds[len(ds)-1].Error() != "note: 5 more problems are not shown" {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -66,7 +67,7 @@ func (d *disk) content(path string, read func(path string, limit int64) ([]byte,
 
 // warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if
 // the file is inaccessible. An empty path is ignored.
-func (d *disk) warnIfPublic(at *Node, key, path string, missing bool) {
+func (d *disk) warnIfPublic(at *tree.Node, key, path string, missing bool) {
 	if path == "" || d.portable {
 		return
 	}
@@ -81,7 +82,7 @@ func (d *disk) warnIfPublic(at *Node, key, path string, missing bool) {
 }
 
 // warnIfMissing warns if a file that is read later is inaccessible now. An empty path is ignored.
-func (d *disk) warnIfMissing(at *Node, key, path string) {
+func (d *disk) warnIfMissing(at *tree.Node, key, path string) {
 	if path == "" || d.portable {
 		return
 	}
@@ -126,7 +127,7 @@ func (d *disk) checkWriters(path string, listed bool) bool {
 		ownerOnly := info.IsDir() && info.Mode()&fs.ModeSticky != 0 && !listed
 		if message, hint := othersCanChange(path, info, ownerOnly); message != "" {
 			safe = false
-			d.out.warn(InFile(path), "", message, hint)
+			d.out.warn(tree.InFile(path), "", message, hint)
 		}
 	}
 	d.safePaths[path] = safe
@@ -134,7 +135,7 @@ func (d *disk) checkWriters(path string, listed bool) bool {
 }
 
 // resolve checks the permissions of a secret's file, and returns an error if the secret cannot be read.
-func (d *disk) resolve(n *Node, key string) error {
+func (d *disk) resolve(n *tree.Node, key string) error {
 	s := secretOf(n)
 	d.warnIfPublic(n, key, s.FromFile, false)
 	_, err := s.Resolve()

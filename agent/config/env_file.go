@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // envFile reads an env_file. The path is relative to the configuration file or, as
 // a fallback, to the working directory.
-func (b *jobBuilder) envFile(n *Node) envFile {
+func (b *jobBuilder) envFile(n *tree.Node) envFile {
 	path := n.Text
 	if path == "" {
 		b.fail(n.Pos, "env_file", "env_file is blank", "remove the key")
@@ -50,7 +51,7 @@ type envFiles struct {
 
 // unusableEnvFile reports an env_file that cannot be read, and returns its earlier values, if there are any. Such a file
 // belongs to an application and changes without the jobs, so an agent still loads the rest of its configuration.
-func (b *jobBuilder) unusableEnvFile(n *Node, path string, err error) envFile {
+func (b *jobBuilder) unusableEnvFile(n *tree.Node, path string, err error) envFile {
 	problem := fileProblem{at: n.Pos, key: "env_file", message: "env_file " + n.Text + ": " + reason(err)}
 	needed := !b.job.Approval && !b.job.Excluded
 	b.cfg.envFiles.unusable[path] = true
@@ -93,7 +94,7 @@ func (c *Config) EnvFileRecovered() bool {
 }
 
 // loadEnvFile reads the file that n names, and adds the warnings that are given once per file.
-func (b *jobBuilder) loadEnvFile(n *Node, path string) (envFile, error) {
+func (b *jobBuilder) loadEnvFile(n *tree.Node, path string) (envFile, error) {
 	b.disk.watch(path)
 	f, err := readEnvFile(b.disk.locate(path))
 	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(n.Text) {
@@ -130,7 +131,7 @@ func (b *jobBuilder) warnOfSkippedVariables() {
 }
 
 // noteForeignSyntax notes the lines of an env_file that Compose, systemd or a shell would read differently.
-func (b *jobBuilder) noteForeignSyntax(n *Node, f envFile) {
+func (b *jobBuilder) noteForeignSyntax(n *tree.Node, f envFile) {
 	note := func(lines []string, message, hint string) {
 		if len(lines) > 0 {
 			b.note(n.Pos, "env_file", "env_file "+n.Text+": "+linesText(lines)+": "+message, hint)

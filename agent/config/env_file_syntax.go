@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -64,7 +65,7 @@ func readEnvFile(path string) (envFile, error) {
 	if err != nil {
 		return envFile{}, err
 	}
-	text := strings.ReplaceAll(string(UnixLines(readfile.UTF8(content))), "\r\n", "\n")
+	text := strings.ReplaceAll(string(tree.UnixLines(readfile.UTF8(content))), "\r\n", "\n")
 
 	var f envFile
 	for line, rest := 1, text; rest != ""; {

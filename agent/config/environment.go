@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // sharedEnv is the environment of a job, with its inputs.
 type sharedEnv struct {
 	file envFile
-	list []*Node
+	list []*tree.Node
 	vars []jobspec.EnvVar
 
 	written, lines []string // see envFile.writtenNames
@@ -22,7 +23,7 @@ type sharedEnv struct {
 // Consecutive jobs with the same inputs share the result.
 func (b *jobBuilder) environment() {
 	var file envFile
-	if n := b.all.Get("env_file"); n.Is(Scalar) {
+	if n := b.all.Get("env_file"); n.Is(tree.Scalar) {
 		file = b.envFile(n)
 	}
 	b.job.SkippedVariables = file.skippedNames
@@ -42,7 +43,7 @@ func (b *jobBuilder) environment() {
 	pathOverFile(file.vars, vars[len(file.vars):])
 	written, lines := file.writtenNames(vars[len(file.vars):])
 	b.job.Implied.WrittenNames, b.job.Implied.LineNames = written, lines
-	b.job.Environment = LastByKey(vars, nameOfVariable)
+	b.job.Environment = tree.LastByKey(vars, nameOfVariable)
 	// An environment with problems is not shared, because the problems are counted for each job.
 	if b.Count() == problems {
 		b.lastEnv = sharedEnv{file, items, b.job.Environment, written, lines}
@@ -54,10 +55,10 @@ func (b *jobBuilder) environment() {
 func nameOfVariable(v jobspec.EnvVar) string { return v.Key }
 
 // variable reads one entry of environment: a name with a value, or with the source of its value.
-func (b *jobBuilder) variable(item *Node) (v jobspec.EnvVar, ok bool) {
+func (b *jobBuilder) variable(item *tree.Node) (v jobspec.EnvVar, ok bool) {
 	key := item.Get("key")
-	sources := slices.DeleteFunc(slices.Clone(item.Entries), func(e Entry) bool { return !IsSecretSource(e.Key) })
-	if !key.Is(Scalar) || slices.ContainsFunc(sources, func(e Entry) bool { return e.Value.Kind != Scalar }) {
+	sources := slices.DeleteFunc(slices.Clone(item.Entries), func(e tree.Entry) bool { return !tree.IsSecretSource(e.Key) })
+	if !key.Is(tree.Scalar) || slices.ContainsFunc(sources, func(e tree.Entry) bool { return e.Value.Kind != tree.Scalar }) {
 		return v, false // The checker reports the error.
 	}
 	if strings.ContainsAny(key.Text, "=\x00") {
@@ -71,7 +72,7 @@ func (b *jobBuilder) variable(item *Node) (v jobspec.EnvVar, ok bool) {
 	case 1:
 		b.variableSource(&v, sources[0], item.Get("default"))
 	default:
-		either := Spell(item, sources[0].Key) + " or " + Spell(item, sources[1].Key)
+		either := tree.Spell(item, sources[0].Key) + " or " + tree.Spell(item, sources[1].Key)
 		b.failHidden(item.Pos, "environment", "a variable has either "+either+", not both")
 	}
 	return v, true
@@ -79,10 +80,10 @@ func (b *jobBuilder) variable(item *Node) (v jobspec.EnvVar, ok bool) {
 
 // variableSource reads the key "value", "fromEnvVar" or "fromFile" of a variable. fallback is the
 // variable's key "default", and may be nil.
-func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source Entry, fallback *Node) {
+func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source tree.Entry, fallback *tree.Node) {
 	n := source.Value
 	if fallback != nil && source.Key != "fromEnvVar" {
-		b.failHidden(fallback.Pos, "environment", "only a variable with "+Spell(n, "fromEnvVar")+" can have a default")
+		b.failHidden(fallback.Pos, "environment", "only a variable with "+tree.Spell(n, "fromEnvVar")+" can have a default")
 	}
 	switch source.Key {
 	case "value":
@@ -96,7 +97,7 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source Entry, fallback *N
 		v.FromFile = n.Text
 		switch {
 		case n.Blank() && !n.Bad:
-			b.fail(n.Pos, "environment", Spell(n, "fromFile")+" is blank", "write the path of the file with the value")
+			b.fail(n.Pos, "environment", tree.Spell(n, "fromFile")+" is blank", "write the path of the file with the value")
 		case b.job.Excluded: // Only the nodes that run the job need the file.
 		case v.Secrecy == jobspec.SecretNever:
 			b.disk.warnIfMissing(n, "environment", n.Text)
@@ -108,7 +109,7 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source Entry, fallback *N
 
 // copyVariable gives v the value of the agent's variable that name refers to. If that variable is
 // not set, it uses fallback, which may be nil.
-func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *Node) {
+func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *tree.Node) {
 	if strings.Contains(textOr(fallback, ""), "\x00") {
 		b.failHidden(fallback.Pos, "environment", "the default of this variable contains a NUL character")
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -26,7 +27,7 @@ type exceptions struct {
 	*collector
 	disk    *disk
 	year    int // the current one
-	byNode  map[*Node]exceptValue
+	byNode  map[*tree.Node]exceptValue
 	byText  map[string]exceptValue
 	files   map[string]exceptFile
 	entries int
@@ -105,7 +106,7 @@ func (b *jobBuilder) useDateFiles(files []DateFile) {
 }
 
 // dates reads the dates and files of one value. An entry with a letter names a file.
-func (x *exceptions) dates(n *Node) exceptValue {
+func (x *exceptions) dates(n *tree.Node) exceptValue {
 	dir := filepath.Dir(n.Src.Name)
 	key := strings.Join(append(texts(n.OneOrMany()), dir), "\x00")
 	if value, known := x.byText[key]; known || x.entries > maxExceptEntries {
@@ -118,7 +119,7 @@ func (x *exceptions) dates(n *Node) exceptValue {
 	var set schedule.DateSet
 	var problems []fileProblem
 	var files []DateFile
-	add := func(item *Node, path string) {
+	add := func(item *tree.Node, path string) {
 		f := x.file(item, path)
 		set.Merge(f.set)
 		if !f.last.IsZero() {
@@ -130,7 +131,7 @@ func (x *exceptions) dates(n *Node) exceptValue {
 	}
 	for _, item := range n.OneOrMany() {
 		switch {
-		case item.Bad || item.Kind != Scalar:
+		case item.Bad || item.Kind != tree.Scalar:
 		case bundleOf(n.Src) != nil && (filepath.IsAbs(item.Text) || strings.ContainsFunc(item.Text, unicode.IsLetter)):
 			if name := within(x.collector, item, "except"); name != "" {
 				add(item, name)
@@ -150,7 +151,7 @@ func (x *exceptions) dates(n *Node) exceptValue {
 }
 
 // file reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
-func (x *exceptions) file(n *Node, path string) exceptFile {
+func (x *exceptions) file(n *tree.Node, path string) exceptFile {
 	read := func() ([]byte, error) {
 		x.disk.watch(path)
 		x.disk.warnIfWritable(path)
@@ -173,14 +174,14 @@ func (x *exceptions) file(n *Node, path string) exceptFile {
 }
 
 // addFile adds the dates of a file to a set. It returns nil if the file can be used.
-func (x *exceptions) addFile(set *schedule.DateSet, n *Node, path string, read func() ([]byte, error)) *fileProblem {
+func (x *exceptions) addFile(set *schedule.DateSet, n *tree.Node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
 		return &fileProblem{n.Pos, "except", "cannot read the except file " + quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
-	at := InFile(path) // without its text: the path may lead to a secret by mistake
-	warnings, err := set.AddFile(string(UnixLines(readfile.UTF8(text))))
+	at := tree.InFile(path) // without its text: the path may lead to a secret by mistake
+	warnings, err := set.AddFile(string(tree.UnixLines(readfile.UTF8(text))))
 	for _, w := range warnings {
 		at.Line = int32(w.Line)
 		x.warn(at, "except", "except: "+w.Reason, w.Hint)

@@ -3,11 +3,12 @@ package config
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 )
 
 // A Masker returns a line of a file in which possible secrets are replaced, and the new index of the character at caret.
-type Masker func(src *Source, line, caret int) ([]rune, int)
+type Masker func(src *tree.Source, line, caret int) ([]rune, int)
 
 // Masked stands for a text that may be secret.
 const Masked = "***"
@@ -21,7 +22,7 @@ const (
 // excerpt returns a line as it may be shown, with secrets masked, control characters
 // replaced and the rest of long lines cut off, and how many of its characters stand
 // before the given column. It returns -1 if the column is not within the line.
-func excerpt(s *Source, line, column int, mask Masker) (string, int) {
+func excerpt(s *tree.Source, line, column int, mask Masker) (string, int) {
 	if strings.TrimSpace(s.Line(line)) == "" {
 		return "", -1
 	}

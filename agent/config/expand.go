@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -13,11 +14,11 @@ var variableReference = lazyregexp.New(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
 
 // expanded returns a value with ${NAME} replaced by the agent's variables, except in secrets and
 // reports. It copies the nodes, because YAML anchors may share them with jobs.
-func (r *fileReader) expanded(n *Node, f *field) *Node {
+func (r *fileReader) expanded(n *tree.Node, f *field) *tree.Node {
 	if f == nil || f == reportKeys || f.secret() && f.kind != freeMapKind {
 		return n
 	}
-	if n.Kind != Scalar {
+	if n.Kind != tree.Scalar {
 		f = f.compound()
 	}
 	if n.Kind != f.nodeKind() {
@@ -38,7 +39,7 @@ func (r *fileReader) expanded(n *Node, f *field) *Node {
 	return out
 }
 
-func (r *fileReader) expandedText(n *Node, f *field) string {
+func (r *fileReader) expandedText(n *tree.Node, f *field) string {
 	return variableReference().ReplaceAllStringFunc(n.Text, func(reference string) string {
 		name := reference[2 : len(reference)-1]
 		value, set := os.LookupEnv(name)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -54,7 +55,7 @@ type explainer struct {
 
 // explain lists the values of a configuration: those of the jobs, whose raw forms are given,
 // and of the top-level keys.
-func explain(cfg *Config, jobs []rawJob, top *Node) *Explanation {
+func explain(cfg *Config, jobs []rawJob, top *tree.Node) *Explanation {
 	x := explainer{}
 	if cfg.Cluster != nil && cfg.Cluster.Gossip == nil {
 		x.skip = map[string]bool{"cluster.interval": true, "cluster.driftAfter": true, "cluster.verifyPeerNames": true, "cluster.electLeader": true}
@@ -68,7 +69,7 @@ func explain(cfg *Config, jobs []rawJob, top *Node) *Explanation {
 		x := explainer{derived: derivedDefaults(cfg.Jobs[i])}
 		n := jobs[i].settings(nil)
 		if deadline := top.Find("startingDeadline"); deadline != nil && n.Get("startingDeadline") == nil {
-			n = &Node{Kind: Mapping, Entries: append(slices.Clip(n.Entries), *deadline)}
+			n = &tree.Node{Kind: tree.Mapping, Entries: append(slices.Clip(n.Entries), *deadline)}
 		}
 		walk("", keys, n, hiding(secretDefaults(cfg.Jobs[i]), x.value))
 		if shell := cfg.Jobs[i].ShellText(); shell != "" {
@@ -91,7 +92,7 @@ func derivedDefaults(j *jobspec.Job) map[string]string {
 	return derived
 }
 
-func (x *explainer) add(path string, n *Node, text string, hidden bool) {
+func (x *explainer) add(path string, n *tree.Node, text string, hidden bool) {
 	v := Value{Key: path, Text: sensitive.WithoutLogin(text), Hidden: hidden}
 	if hidden {
 		v.Text = Masked
@@ -103,13 +104,13 @@ func (x *explainer) add(path string, n *Node, text string, hidden bool) {
 }
 
 // value is the visitor of walk. It lists a scalar, or the default of an absent key.
-func (x *explainer) value(path string, f *field, n *Node) (descend bool) {
+func (x *explainer) value(path string, f *field, n *tree.Node) (descend bool) {
 	switch {
 	case x.skip[path]:
 	case n == nil && strings.HasPrefix(path, "crontabs.overrides["): // an override has no defaults
 	case n == nil && f.shownDefault() != nil:
 		x.add(path, nil, cmp.Or(x.derived[path], *f.fallback), false)
-	case n.Is(Scalar):
+	case n.Is(tree.Scalar):
 		x.add(path, n, n.Text, f.sensitive)
 	default:
 		return n != nil || f.implied
@@ -122,11 +123,11 @@ func (x *explainer) value(path string, f *field, n *Node) (descend bool) {
 var secretFlag = boolean("secret")
 
 // visitor is the function that walk calls for each value.
-type visitor func(path string, f *field, n *Node) (descend bool)
+type visitor func(path string, f *field, n *tree.Node) (descend bool)
 
 // hiding returns a visitor that passes on the texts at some paths as secrets.
 func hiding(paths map[string]bool, visit visitor) visitor {
-	return func(path string, f *field, n *Node) bool {
+	return func(path string, f *field, n *tree.Node) bool {
 		if paths[path] {
 			f = text(f.name).hide()
 		}
@@ -136,7 +137,7 @@ func hiding(paths map[string]bool, visit visitor) visitor {
 
 // walk visits a value and, if visit returns true, the values below it. It visits the keys of the schema in their
 // order, with a nil node if they are absent. Variables have their name in the path.
-func walk(path string, f *field, n *Node, visit visitor) {
+func walk(path string, f *field, n *tree.Node, visit visitor) {
 	switch form := f.compound(); {
 	case !visit(path, f, n):
 	case f.pairs:
@@ -148,7 +149,7 @@ func walk(path string, f *field, n *Node, visit visitor) {
 			visit(name+".fromFile", f.elem.key("fromFile"), item.Get("fromFile"))
 			visit(name+".secret", secretFlag, item.Get("secret"))
 		}
-	case n.Is(List):
+	case n.Is(tree.List):
 		for i, item := range n.Items {
 			walk(path+"["+strconv.Itoa(i)+"]", f.listElem(), item, visit)
 		}
@@ -165,4 +166,4 @@ func walk(path string, f *field, n *Node, visit visitor) {
 }
 
 // fileLine returns file:line.
-func fileLine(at Pos) string { return Origin{at.Src.Name, int(at.Line)}.String() }
+func fileLine(at tree.Pos) string { return Origin{at.Src.Name, int(at.Line)}.String() }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -27,47 +28,47 @@ var tooManyJobs = "the configuration has more jobs than the limit of " + strconv
 type fileReader struct {
 	*collector
 	disk      *disk
-	crontab   func(*Source) (*Node, Diagnostics) // the parser of crontabs
-	files     map[string]*file                   // by absolute path; nil if it cannot be read
-	chain     []string                           // names of the files being read, outermost first
-	size      int64                              // of all files, in bytes
-	count     int                                // of the jobs in all files
-	listsJobs bool                               // a file has the key jobs, perhaps with an empty list
-	expansion int                                // bytes that variables have added
-	listings  memo[*Bundle, listing]             // see listingOf
-	root      bool                               // the agent runs as root
-	project   *Node                              // of the Bundle; nil: none
+	crontab   func(*tree.Source) (*tree.Node, Diagnostics) // the parser of crontabs
+	files     map[string]*file                             // by absolute path; nil if it cannot be read
+	chain     []string                                     // names of the files being read, outermost first
+	size      int64                                        // of all files, in bytes
+	count     int                                          // of the jobs in all files
+	listsJobs bool                                         // a file has the key jobs, perhaps with an empty list
+	expansion int                                          // bytes that variables have added
+	listings  memo[*Bundle, listing]                       // see listingOf
+	root      bool                                         // the agent runs as root
+	project   *tree.Node                                   // of the Bundle; nil: none
 	skipped   []skippedFile
 }
 
 // file is one file that was read, with what it includes.
 type file struct {
-	src      *Source
+	src      *tree.Source
 	isEmpty  bool // it contains nothing but comments
 	depth    int  // position in loader.chain, from 1; 0 after it was read
 	includes []*file
-	defaults *Node // inherited and own ones; nil if there are none
+	defaults *tree.Node // inherited and own ones; nil if there are none
 	jobs     []rawJob
-	sections []Entry // top-level keys of the whole configuration
+	sections []tree.Entry // top-level keys of the whole configuration
 
-	ownDefaults *Entry // nil if the file sets none
-	listsJobs   bool   // it has the key jobs or dags, perhaps with an empty list
+	ownDefaults *tree.Entry // nil if the file sets none
+	listsJobs   bool        // it has the key jobs or dags, perhaps with an empty list
 }
 
 // rawJob is one job as written, with the defaults that apply to it.
 type rawJob struct {
-	own      *Node
-	defaults *Node
-	dag      string           // name of the DAG of which it is a task
-	sources  map[string]*Node // the key "from" of each parameter that has one
-	sensor   bool             // the task has the type sensor
-	retain   int              // retainRuns of that DAG
-	family   *family          // the definition with forEach that the job comes from, or nil
-	job      *jobspec.Job     // set by build
+	own      *tree.Node
+	defaults *tree.Node
+	dag      string                // name of the DAG of which it is a task
+	sources  map[string]*tree.Node // the key "from" of each parameter that has one
+	sensor   bool                  // the task has the type sensor
+	retain   int                   // retainRuns of that DAG
+	family   *family               // the definition with forEach that the job comes from, or nil
+	job      *jobspec.Job          // set by build
 
-	writtenCommand  *Node // the list in command before the variable of the family was substituted, or nil
-	lacksFile       bool  // the job is disabled because it cannot use a file
-	inheritsNothing bool  // an entry of the machine's crontabs does not get the agent's environment
+	writtenCommand  *tree.Node // the list in command before the variable of the family was substituted, or nil
+	lacksFile       bool       // the job is disabled because it cannot use a file
+	inheritsNothing bool       // an entry of the machine's crontabs does not get the agent's environment
 }
 
 // directory reads the files of one directory, by name.
@@ -84,7 +85,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 	r.disk.checkWriters(absolute(dir), true)
 	names, err := r.disk.names(dir)
 	if err != nil {
-		r.fail(InFile(dir), "", "cannot read this directory: "+reason(err), "")
+		r.fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
 	for _, name := range names {
@@ -93,7 +94,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 		case isIncludeOnly(name):
 		case isConfigName(name):
 			if info, err := r.disk.stat(absolute(path)); err == nil && info.IsDir() {
-				r.fail(InFile(path), "", "this is a directory with the name of a configuration file",
+				r.fail(tree.InFile(path), "", "this is a directory with the name of a configuration file",
 					"directories are not read recursively: rename this directory, or pass it on the command line")
 				continue
 			}
@@ -117,7 +118,7 @@ type skippedFile struct{ path, message, hint string }
 func (r *fileReader) warnOfSkippedFiles() {
 	for _, f := range r.skipped {
 		if !r.disk.watched[absolute(f.path)] {
-			r.add(InFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
+			r.add(tree.InFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
 		}
 	}
 	r.skipped = nil
@@ -160,14 +161,14 @@ func isConfigName(name string) bool {
 // named reads a file given on the command line, which may be a pipe from another program.
 func (r *fileReader) named(name string) *file {
 	if info, err := readfile.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		r.warn(InFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
+		r.warn(tree.InFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
 	return r.open(name, readfile.Any, nil)
 }
 
 // open reads one file and everything it includes. It returns nil if the file cannot be read.
 // include is the value that names the file, if any.
-func (r *fileReader) open(name string, read func(path string, limit int64) ([]byte, error), include *Node) *file {
+func (r *fileReader) open(name string, read func(path string, limit int64) ([]byte, error), include *tree.Node) *file {
 	path := absolute(name)
 	if f, ok := r.files[path]; ok {
 		return f
@@ -175,12 +176,12 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 	r.disk.watch(path)
 	text, err := r.disk.content(path, read, MaxFileSize)
 	if err != nil {
-		r.unreadable(&Source{Name: name, Path: path}, include, err)
+		r.unreadable(&tree.Source{Name: name, Path: path}, include, err)
 		return nil
 	}
 	info, err := r.disk.stat(path)
 	public := err == nil && readableByAll(info) && !r.disk.portable
-	src := &Source{Name: name, Path: path, Text: text, Info: &sourceInfo{root: rootOf(path, include), public: public}}
+	src := &tree.Source{Name: name, Path: path, Text: text, Info: &sourceInfo{root: rootOf(path, include), public: public}}
 	if r.refusesWritable(src) {
 		r.files[path] = nil
 		return nil
@@ -195,14 +196,14 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 }
 
 // unreadable reports that a file cannot be read. include is the value that names it, if any.
-func (r *fileReader) unreadable(src *Source, include *Node, err error) {
+func (r *fileReader) unreadable(src *tree.Source, include *tree.Node, err error) {
 	switch r.files[src.Path] = nil; {
 	case errors.Is(err, ErrBundleSize):
 		r.exceeded(src, err.Error())
 	case include != nil && !errors.As(err, new(duplicateError)):
 		r.fail(include.Pos, "include", "cannot read "+src.Name+": "+reason(err), "the path is relative to this file's directory")
 	default:
-		r.fail(InFile(src.Name), "", "cannot read this file: "+reason(err), "")
+		r.fail(tree.InFile(src.Name), "", "cannot read this file: "+reason(err), "")
 	}
 }
 
@@ -218,7 +219,7 @@ func reason(err error) string {
 }
 
 // read parses and checks one source and follows its includes.
-func (r *fileReader) read(src *Source) *file {
+func (r *fileReader) read(src *tree.Source) *file {
 	src.Text = readfile.UTF8(src.Text)
 	src.Dialect = languageOf(filepath.Base(src.Name), src.Text)
 	r.size += int64(len(src.Text))
@@ -234,17 +235,17 @@ func (r *fileReader) read(src *Source) *file {
 	r.files[src.Path] = f
 	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*Source) (*Node, Diagnostics){YAML: parseYAML, HCL: readHCL, Crontab: r.crontab}
+	parsers := [...]func(*tree.Source) (*tree.Node, Diagnostics){tree.YAML: parseYAML, tree.HCL: readHCL, tree.Crontab: r.crontab}
 	root, problems := parsers[src.Dialect](src)
-	unknown := func(e Entry) bool { return fileKeys.writtenKey(e.Key) == nil }
-	if len(problems) > 0 || root != nil && (root.Kind != Mapping || slices.ContainsFunc(root.Entries, unknown)) {
+	unknown := func(e tree.Entry) bool { return fileKeys.writtenKey(e.Key) == nil }
+	if len(problems) > 0 || root != nil && (root.Kind != tree.Mapping || slices.ContainsFunc(root.Entries, unknown)) {
 		if foreign := foreignFormat(src); foreign != nil {
 			root, problems = nil, foreign
 		}
 	}
 	r.addAll(problems)
-	f.isEmpty = len(root.Members()) == 0 || src.Dialect == Crontab && len(root.Get("jobs").Elements()) == 0
-	if root.Is(Mapping) {
+	f.isEmpty = len(root.Members()) == 0 || src.Dialect == tree.Crontab && len(root.Get("jobs").Elements()) == 0
+	if root.Is(tree.Mapping) {
 		r.fill(f, root)
 	} else if root != nil && len(problems) == 0 {
 		hint := ""
@@ -256,23 +257,23 @@ func (r *fileReader) read(src *Source) *file {
 	return f
 }
 
-func describe(n *Node) string {
+func describe(n *tree.Node) string {
 	switch n.Kind {
-	case List:
+	case tree.List:
 		return "a list"
-	case Mapping:
+	case tree.Mapping:
 		return "a mapping"
 	}
 	return "a string" // which may be a secret
 }
 
 // fill checks the keys of a file, follows its includes and gathers what it defines.
-func (r *fileReader) fill(f *file, root *Node) {
+func (r *fileReader) fill(f *file, root *tree.Node) {
 	top := checker{out: r.collector, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
-	var own *Node
+	var own *tree.Node
 	for _, e := range root.Entries {
 		k, c := fileKeys.writtenKey(e.Key), top.at(step{key: e.Key})
-		if e.Key == "jobs" && e.Value.Kind == Mapping {
+		if e.Key == "jobs" && e.Value.Kind == tree.Mapping {
 			e.Value = c.jobList(e.Value)
 		}
 		e.Value = listed(e.Value, k)
@@ -282,18 +283,18 @@ func (r *fileReader) fill(f *file, root *Node) {
 		case r.belongsToHost(f, e), r.disk.portable && k != nil && !slices.Contains(bundleKeys, e.Key):
 		case e.Key == "state":
 			if c.check(e.Value, stateKeys) {
-				f.sections = append(f.sections, Entry{"dataDir", e.Pos, e.Value.Get("path")})
+				f.sections = append(f.sections, tree.Entry{Key: "dataDir", Pos: e.Pos, Value: e.Value.Get("path")})
 			}
 		case e.Key == "dags":
 			f.listsJobs = true
 			r.addDAGs(f, c, e.Value)
 		case k == nil:
 			top.unknown(e, fileKeys)
-		case e.Key == "jobs" && e.Value.Kind != List:
+		case e.Key == "jobs" && e.Value.Kind != tree.List:
 			c.mismatch(e.Value, k)
 		case e.Key == "jobs":
 			f.listsJobs = true
-			r.listsJobs = r.listsJobs || f.src.Dialect != Crontab
+			r.listsJobs = r.listsJobs || f.src.Dialect != tree.Crontab
 			for i, item := range r.counted(f, e.Value.Items) {
 				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
 			}
@@ -310,7 +311,7 @@ func (r *fileReader) fill(f *file, root *Node) {
 			c.check(own, k)
 			own, _ = splitKeys(c.withLongKeys(own, k), k) // jobs must not inherit rejected keys, such as after
 			if len(own.Entries) > 0 {
-				f.ownDefaults = &Entry{e.Key, e.Pos, own}
+				f.ownDefaults = &tree.Entry{Key: e.Key, Pos: e.Pos, Value: own}
 			}
 		case e.Key == "notify", slices.Contains(alertKeys, e.Key):
 			r.addAlertSection(f, c, e, k)
@@ -327,7 +328,7 @@ func (r *fileReader) fill(f *file, root *Node) {
 			f.sections = append(f.sections, e)
 		}
 	}
-	var layers []*Node
+	var layers []*tree.Node
 	for _, inc := range f.includes {
 		layers = append(layers, inc.defaults)
 	}
@@ -342,7 +343,7 @@ func (r *fileReader) fill(f *file, root *Node) {
 }
 
 // counted counts jobs towards MaxJobs. It returns them, or none if they exceed the limit.
-func (r *fileReader) counted(f *file, jobs []*Node) []*Node {
+func (r *fileReader) counted(f *file, jobs []*tree.Node) []*tree.Node {
 	if r.count += len(jobs); r.count > MaxJobs {
 		r.exceeded(f.src, tooManyJobs)
 		return nil
@@ -358,21 +359,21 @@ func (f *file) addJob(c checker, r rawJob) {
 	c.check(r.own, jobKeys)
 	r.own = c.withLongKeys(r.own, jobKeys)
 	c.out.inJob = ""
-	if r.own.Kind == Mapping {
+	if r.own.Kind == tree.Mapping {
 		f.jobs = append(f.jobs, r)
 	}
 }
 
 // splitKeys returns a copy of n with only the keys that f describes, and the other entries.
-func splitKeys(n *Node, f *field) (known *Node, rest []Entry) {
+func splitKeys(n *tree.Node, f *field) (known *tree.Node, rest []tree.Entry) {
 	known = n.Clone()
-	known.Entries = slices.DeleteFunc(known.Entries, func(e Entry) bool { return f.key(e.Key) == nil })
-	return known, slices.DeleteFunc(slices.Clone(n.Entries), func(e Entry) bool { return f.key(e.Key) != nil })
+	known.Entries = slices.DeleteFunc(known.Entries, func(e tree.Entry) bool { return f.key(e.Key) == nil })
+	return known, slices.DeleteFunc(slices.Clone(n.Entries), func(e tree.Entry) bool { return f.key(e.Key) != nil })
 }
 
 // noteKeptDefaults adds a note about defaults that stay in effect after a later include, because yacron2 1.2
 // reset them. layers are the defaults of each included path, then the file's own.
-func noteKeptDefaults(out *collector, paths, layers []*Node) {
+func noteKeptDefaults(out *collector, paths, layers []*tree.Node) {
 	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}
@@ -395,13 +396,13 @@ func noteKeptDefaults(out *collector, paths, layers []*Node) {
 
 // visitScalars calls visit with the path of each single value, as the schema and as its file spell it.
 // Lists and mappings of free keys are left out: they were merged in 1.2, too.
-func visitScalars(n *Node, f *field, path, spelled string, visit func(path, spelled string)) {
+func visitScalars(n *tree.Node, f *field, path, spelled string, visit func(path, spelled string)) {
 	for _, e := range n.Members() {
-		path, spelled := path+e.Key, spelled+Spell(e.Value, e.Key)
-		if e.Value.IsShort() && e.Value.Kind == Scalar {
-			spelled = Spell(e.Value, e.Key)
+		path, spelled := path+e.Key, spelled+tree.Spell(e.Value, e.Key)
+		if e.Value.IsShort() && e.Value.Kind == tree.Scalar {
+			spelled = tree.Spell(e.Value, e.Key)
 		}
-		if k := f.key(e.Key); k != nil && e.Value.Kind == Scalar {
+		if k := f.key(e.Key); k != nil && e.Value.Kind == tree.Scalar {
 			visit(path, spelled)
 		} else if k != nil {
 			visitScalars(e.Value, k, path+".", spelled+".", visit)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -20,13 +21,13 @@ var forEachValue = lazyregexp.New(`^[A-Za-z0-9._-]+$`)
 
 // family is a job definition with a valid forEach key. It expands to one job for each value.
 type family struct {
-	own      *Node
+	own      *tree.Node
 	name     string
-	variable Entry
+	variable tree.Entry
 	sorted   []string // sorted holds the values in sorted order.
 }
 
-func (f *family) values() []*Node { return f.variable.Value.Items }
+func (f *family) values() []*tree.Node { return f.variable.Value.Items }
 
 // memberName returns the name of the job that a definition creates for one value.
 func memberName(definition, value string) string { return definition + "-" + value }
@@ -46,7 +47,7 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 	defer func() { r.inJob = "" }()
 	x := expander{r.collector, map[string]*family{}, map[*family]bool{}}
 	var members int
-	var lastFile *Source
+	var lastFile *tree.Source
 	for i := range jobs {
 		r.inJob = jobs[i].own.Str("name")
 		f := x.readFamily(jobs[i])
@@ -88,11 +89,11 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 // readFamily checks the key forEach. It returns nil if the job has no such key, or after an error.
 func (x *expander) readFamily(job rawJob) *family {
 	n := job.own.Get("forEach")
-	if !n.Is(Mapping) || n.Bad || job.own.Str("name") == "" {
+	if !n.Is(tree.Mapping) || n.Bad || job.own.Str("name") == "" {
 		return nil // The key is absent, or the error is reported elsewhere.
 	}
-	key := Spell(n, "forEach")
-	refuse := func(at Pos, message, hint string) *family {
+	key := tree.Spell(n, "forEach")
+	refuse := func(at tree.Pos, message, hint string) *family {
 		x.fail(at, "forEach", message, hint)
 		return nil
 	}
@@ -105,7 +106,7 @@ func (x *expander) readFamily(job rawJob) *family {
 	f := &family{own: job.own, name: job.own.Str("name"), variable: n.Entries[0]}
 	v := f.variable
 	switch {
-	case !v.Value.Is(List) || v.Value.Bad:
+	case !v.Value.Is(tree.List) || v.Value.Bad:
 		return nil // The checker reports the error.
 	case !jobspec.IsVariableName(v.Key):
 		return refuse(v.Pos, quote(v.Key)+" is not a valid variable name", "use letters, digits and _")
@@ -119,7 +120,7 @@ func (x *expander) readFamily(job rawJob) *family {
 	seen := make(map[string]bool, len(f.values()))
 	for _, value := range f.values() {
 		switch {
-		case value.Kind != Scalar || value.Bad:
+		case value.Kind != tree.Scalar || value.Bad:
 			return nil // The checker reports the error.
 		case !forEachValue().MatchString(value.Text):
 			return refuse(value.Pos, quote(value.Text)+" cannot be part of a job's name", "use only the characters A-Z a-z 0-9 . _ -")
@@ -134,8 +135,8 @@ func (x *expander) readFamily(job rawJob) *family {
 
 // setsVariable reports whether a job has a parameter with the name, or lists the name in its own environment.
 func setsVariable(job rawJob, name string) bool {
-	return slices.ContainsFunc(parametersOf(job).Elements(), func(p *Node) bool { return p.Str("name") == name }) ||
-		slices.ContainsFunc(job.own.Get("environment").Elements(), func(v *Node) bool { return v.Str("key") == name })
+	return slices.ContainsFunc(parametersOf(job).Elements(), func(p *tree.Node) bool { return p.Str("name") == name }) ||
+		slices.ContainsFunc(job.own.Get("environment").Elements(), func(v *tree.Node) bool { return v.Str("key") == name })
 }
 
 // sharesVariable reports whether two families have the same variable. Each job of f then has a
@@ -153,7 +154,7 @@ func (x *expander) checkReferences(job rawJob) {
 			x.checkSameValues(n, "after", job.family, f)
 		case len(f.sorted) > maxJoinedValues:
 			x.fail(n.Pos, "after", fmt.Sprintf("%s has %d values, and a step can wait for at most %d", quote(f.name), len(f.sorted), maxJoinedValues),
-				"give this job the same "+Spell(n, "forEach")+", or its own schedule")
+				"give this job the same "+tree.Spell(n, "forEach")+", or its own schedule")
 		case x.hasHashedSchedule(f):
 			x.fail(n.Pos, "after", "the jobs of "+quote(f.name)+" cannot form one chain, because H gives each of them a different schedule",
 				"replace H by a number, and limit the concurrent runs with uses")
@@ -166,17 +167,17 @@ func (x *expander) checkReferences(job rawJob) {
 			x.checkSameValues(n, "parameters.from", job.family, f)
 		default:
 			x.fail(n.Pos, "parameters.from", quote(f.name)+" defines several jobs, but a value must come from a single job",
-				"name one of these jobs, such as "+memberName(f.name, f.sorted[0])+", or give this job the same "+Spell(n, "forEach"))
+				"name one of these jobs, such as "+memberName(f.name, f.sorted[0])+", or give this job the same "+tree.Spell(n, "forEach"))
 		}
 	}
 }
 
 // parametersOf returns the list of a job's own or inherited parameters, or nil.
-func parametersOf(job rawJob) *Node {
+func parametersOf(job rawJob) *tree.Node {
 	return merged(job.defaults.Get("parameters"), job.own.Get("parameters"), jobKeys.key("parameters"))
 }
 
-func (x *expander) checkSameValues(n *Node, key string, own, other *family) {
+func (x *expander) checkSameValues(n *tree.Node, key string, own, other *family) {
 	if !slices.Equal(own.sorted, other.sorted) {
 		x.fail(n.Pos, key, "this job and "+quote(other.name)+" have different values of "+own.variable.Key,
 			"list the same values as at "+fileLine(other.variable.Pos)+", or rename the variable to wait for all jobs of "+quote(other.name))
@@ -189,10 +190,10 @@ func (x *expander) hasHashedSchedule(f *family) bool {
 		return hashed
 	}
 	x.hashed[f] = false // This ends the recursion if the families form a cycle.
-	hashed := slices.ContainsFunc(f.own.Get("after").Elements(), func(n *Node) bool {
+	hashed := slices.ContainsFunc(f.own.Get("after").Elements(), func(n *tree.Node) bool {
 		return f.sharesVariable(x.families[n.Text]) && x.hasHashedSchedule(x.families[n.Text])
 	})
-	f.own.Get("schedule").Each(func(n *Node) bool {
+	f.own.Get("schedule").Each(func(n *tree.Node) bool {
 		items := strings.Fields(strings.ReplaceAll(n.Text, ",", " "))
 		hashed = hashed || slices.ContainsFunc(items, hashedItem().MatchString)
 		return true
@@ -202,7 +203,7 @@ func (x *expander) hasHashedSchedule(f *family) bool {
 }
 
 // member returns the job of a family for one value.
-func (x *expander) member(job rawJob, value *Node) rawJob {
+func (x *expander) member(job rawJob, value *tree.Node) rawJob {
 	job = x.resolved(job, value.Text)
 	for _, key := range []string{"name", "renamedFrom"} {
 		if e := job.own.Find(key); e != nil && e.Value.Text != "" {
@@ -210,11 +211,11 @@ func (x *expander) member(job rawJob, value *Node) rawJob {
 		}
 	}
 	v := job.family.variable
-	variable := MappingOf(v.Pos, TextEntry("key", v.Pos, v.Key), TextEntry("value", value.Pos, value.Text))
+	variable := tree.MappingOf(v.Pos, tree.TextEntry("key", v.Pos, v.Key), tree.TextEntry("value", value.Pos, value.Text))
 	if len(sensitive.Parts(v.Key, value.Text)) > 0 { // The value is public, because it is part of the job's name.
-		variable.Set(TextEntry("secret", v.Pos, "false"))
+		variable.Set(tree.TextEntry("secret", v.Pos, "false"))
 	}
-	if e := job.own.Find("command"); e != nil && e.Value.Kind == List {
+	if e := job.own.Find("command"); e != nil && e.Value.Kind == tree.List {
 		job.writtenCommand, e.Value = e.Value, e.Value.Clone()
 		for i, n := range e.Value.Items {
 			e.Value.Items[i] = x.substitute(n, v.Key, value.Text, sensitive.URLPasswords(n.Text))
@@ -227,10 +228,10 @@ func (x *expander) member(job rawJob, value *Node) rawJob {
 		}
 	}
 	variables := append(x.substituteInEnvironment(job, value.Text), variable)
-	job.own.Set(Entry{"environment", v.Pos, &Node{Kind: List, Pos: v.Pos, Items: variables}})
+	job.own.Set(tree.Entry{Key: "environment", Pos: v.Pos, Value: &tree.Node{Kind: tree.List, Pos: v.Pos, Items: variables}})
 	if job.defaults.Get("environment") != nil { // The variables include the inherited ones, and PATH must be extended only once.
 		job.defaults = job.defaults.Clone()
-		job.defaults.Entries = slices.DeleteFunc(job.defaults.Entries, func(e Entry) bool { return e.Key == "environment" })
+		job.defaults.Entries = slices.DeleteFunc(job.defaults.Entries, func(e tree.Entry) bool { return e.Key == "environment" })
 	}
 	x.SetFamily(job.own.Str("name"), job.family.name)
 	return job
@@ -238,11 +239,11 @@ func (x *expander) member(job rawJob, value *Node) rawJob {
 
 // substituteInEnvironment returns the job's own variables, and the inherited ones, with the value of its family's
 // variable in place.
-func (x *expander) substituteInEnvironment(job rawJob, value string) []*Node {
+func (x *expander) substituteInEnvironment(job rawJob, value string) []*tree.Node {
 	all := merged(job.defaults.Get("environment"), job.own.Get("environment"), jobKeys.key("environment"))
 	items := slices.Clone(all.Elements())
 	for i, item := range items {
-		if n := item.Get("value"); n.Is(Scalar) && strings.Contains(n.Text, "$") {
+		if n := item.Get("value"); n.Is(tree.Scalar) && strings.Contains(n.Text, "$") {
 			items[i] = item.Clone()
 			items[i].Find("value").Value = x.substitute(n, job.family.variable.Key, value, asVariable(item).Secrets())
 		}
@@ -252,7 +253,7 @@ func (x *expander) substituteInEnvironment(job rawJob, value string) []*Node {
 
 // substitute replaces $NAME and ${NAME} in a scalar. It leaves the secrets in the scalar as they are, because a password
 // can contain any text.
-func (x *expander) substitute(n *Node, name, value string, secrets []string) *Node {
+func (x *expander) substitute(n *tree.Node, name, value string, secrets []string) *tree.Node {
 	text := plainReference().ReplaceAllStringFunc(n.Text, func(reference string) string {
 		if strings.Trim(reference, "${}") != name {
 			return reference
@@ -274,9 +275,9 @@ func (x *expander) substitute(n *Node, name, value string, secrets []string) *No
 // of its variable.
 func (x *expander) resolved(job rawJob, value string) rawJob {
 	job.own = job.own.Clone()
-	job.own.Entries = slices.DeleteFunc(job.own.Entries, func(e Entry) bool { return e.Key == "forEach" })
-	if e := job.own.Find("after"); e != nil && e.Value.Kind == List {
-		after := &Node{Kind: List, Pos: e.Value.Pos}
+	job.own.Entries = slices.DeleteFunc(job.own.Entries, func(e tree.Entry) bool { return e.Key == "forEach" })
+	if e := job.own.Find("after"); e != nil && e.Value.Kind == tree.List {
+		after := &tree.Node{Kind: tree.List, Pos: e.Value.Pos}
 		for _, n := range e.Value.Items {
 			after.Items = append(after.Items, x.jobsNamedBy(n, job.family, value)...)
 		}
@@ -286,9 +287,9 @@ func (x *expander) resolved(job rawJob, value string) rawJob {
 	for i, p := range parameters.Elements() {
 		if n := p.Get("from"); n != nil && x.families[n.Text] != nil {
 			parameters, p = parameters.Clone(), p.Clone()
-			p.Set(Entry{"from", n.Pos, x.jobsNamedBy(n, job.family, value)[0]})
+			p.Set(tree.Entry{Key: "from", Pos: n.Pos, Value: x.jobsNamedBy(n, job.family, value)[0]})
 			parameters.Items[i] = p
-			job.own.Set(Entry{"parameters", parameters.Pos, parameters})
+			job.own.Set(tree.Entry{Key: "parameters", Pos: parameters.Pos, Value: parameters})
 		}
 	}
 	return job
@@ -298,10 +299,10 @@ func (x *expander) resolved(job rawJob, value string) rawJob {
 // to a family, own is that family and value is the job's value. Otherwise own is nil. For a
 // reference that checkReferences refuses, jobsNamedBy returns one existing job, so that no further
 // error follows.
-func (x *expander) jobsNamedBy(n *Node, own *family, value string) (names []*Node) {
+func (x *expander) jobsNamedBy(n *tree.Node, own *family, value string) (names []*tree.Node) {
 	f := x.families[n.Text]
 	if f == nil {
-		return []*Node{n}
+		return []*tree.Node{n}
 	}
 	values := f.sorted
 	if own.sharesVariable(f) {
@@ -317,13 +318,13 @@ func (x *expander) jobsNamedBy(n *Node, own *family, value string) (names []*Nod
 }
 
 // withText returns a scalar at the position of n.
-func withText(n *Node, text string) *Node { return &Node{Pos: n.Pos, Text: text} }
+func withText(n *tree.Node, text string) *tree.Node { return &tree.Node{Pos: n.Pos, Text: text} }
 
 // refuseSharedCheck refuses the key healthchecks in a family, because all jobs of the family would
 // ping the same check.
 func (b *jobBuilder) refuseSharedCheck() {
 	if n := b.all.Get("healthchecks"); b.family != nil && b.job.Healthchecks != nil {
-		b.fail(n.Pos, "healthchecks", "a job with "+Spell(b.own, "forEach")+" cannot have healthchecks, because the success of one of its jobs would hide the failure of another",
+		b.fail(n.Pos, "healthchecks", "a job with "+tree.Spell(b.own, "forEach")+" cannot have healthchecks, because the success of one of its jobs would hide the failure of another",
 			"set healthchecks only in other jobs, such as a step that waits for all of them")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -93,7 +94,7 @@ func foreignValueHint(f *field, value string) string {
 var camelCase = lazyregexp.New(`\b[a-z]+(?:[A-Z][a-z]+)+\b`)
 
 // foreignKeyHint returns the hint for a key in a job or in defaults, or "".
-func foreignKeyHint(key string, src *Source) string {
+func foreignKeyHint(key string, src *tree.Source) string {
 	plain := plainWord(key)
 	for _, row := range foreignKeys {
 		if slices.ContainsFunc(strings.Fields(row.keys), func(k string) bool { return strings.EqualFold(k, plain) }) {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 func hintFor(t *testing.T, file goldenFile) string {
@@ -50,7 +52,7 @@ func TestHintsKeepTheMeaning(t *testing.T) {
 func TestForeignKeysMatchTheSchema(t *testing.T) {
 	for _, row := range foreignKeys {
 		for _, key := range camelCase().FindAllString(row.hint, -1) {
-			assert.NotEmpty(t, keyPaths(key, YAML), "places of %s", key)
+			assert.NotEmpty(t, keyPaths(key, tree.YAML), "places of %s", key)
 		}
 		for key := range strings.FieldsSeq(row.keys) {
 			assert.Nil(t, jobKeys.writtenKey(key), "%s should not be a key of a job", key)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/test/lib/configseeds"
 )
 
@@ -11,7 +12,7 @@ import (
 // only if there are no errors.
 func fuzzLoad(t *testing.T, name, text string) {
 	l := newLoader(Sources{Host: testHost{}})
-	src := &Source{Name: name, Path: "/fuzz/" + name, Text: []byte(text), Dialect: languageOf(name, []byte(text))}
+	src := &tree.Source{Name: name, Path: "/fuzz/" + name, Text: []byte(text), Dialect: languageOf(name, []byte(text))}
 	cfg := l.assemble([]*file{l.files.read(src)})
 	ds := l.result(l.clusterAt)
 	if (cfg == nil) != ds.HasErrors() {

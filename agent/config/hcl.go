@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -24,11 +25,11 @@ const maxHCLSize = 8 << 20
 // messages must not quote.
 //
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
-func parseHCL(src *Source, schema *HCLKey, hides func(from, to int) bool) (*Node, Diagnostics) {
+func parseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (*tree.Node, Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
-	src.Text = bytes.ReplaceAll(UnixLines(src.Text), []byte("\r\n"), []byte("\n"))
+	src.Text = bytes.ReplaceAll(tree.UnixLines(src.Text), []byte("\r\n"), []byte("\n"))
 	if len(src.Text) > maxHCLSize {
-		return nil, syntaxDiagnostics(Pos{Src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
+		return nil, syntaxDiagnostics(tree.Pos{Src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.Text); i != nil {
 		return nil, syntaxDiagnostics(src.Position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
@@ -41,7 +42,7 @@ func parseHCL(src *Source, schema *HCLKey, hides func(from, to int) bool) (*Node
 		return nil, ps
 	}
 	c := hclConverter{src: src, index: map[mappingKey]int{}, hides: hides}
-	root, start := MappingOf(Pos{src, 1, 1}), 0
+	root, start := tree.MappingOf(tree.Pos{Src: src, Line: 1, Column: 1}), 0
 	for _, end := range ends {
 		converted := c.problems // these do not stop the parser
 		c.problems = nil
@@ -81,7 +82,7 @@ type hclConverter struct {
 	hides func(from, to int) bool
 }
 
-func (c *hclConverter) pos(r hcl.Range) Pos {
+func (c *hclConverter) pos(r hcl.Range) tree.Pos {
 	return c.src.Position(min(r.Start.Byte, len(c.src.Text)))
 }
 
@@ -161,7 +162,7 @@ var firstSetAt = lazyregexp.New(`:(\d+),\d+`)
 
 // diagnostic converts and records a parser error.
 func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
-	at := Pos{Src: c.src}
+	at := tree.Pos{Src: c.src}
 	if d.Subject != nil {
 		at = c.pos(*d.Subject)
 	}
@@ -189,14 +190,14 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 }
 
 // body converts the body of a block to a mapping.
-func (c *hclConverter) body(body *hclsyntax.Body, f *HCLKey, at Pos) *Node {
-	out := MappingOf(at)
+func (c *hclConverter) body(body *hclsyntax.Body, f *HCLKey, at tree.Pos) *tree.Node {
+	out := tree.MappingOf(at)
 	c.fill(out, body, f)
 	return out
 }
 
 // fill adds the attributes and blocks of a body to a mapping.
-func (c *hclConverter) fill(out *Node, body *hclsyntax.Body, f *HCLKey) {
+func (c *hclConverter) fill(out *tree.Node, body *hclsyntax.Body, f *HCLKey) {
 	parts := make([]hclsyntax.Node, 0, len(body.Attributes)+len(body.Blocks))
 	for _, a := range body.Attributes {
 		parts = append(parts, a)
@@ -220,22 +221,22 @@ func (c *hclConverter) fill(out *Node, body *hclsyntax.Body, f *HCLKey) {
 }
 
 // add appends a key, or reports it as a duplicate.
-func (c *hclConverter) add(out *Node, key string, at Pos, value *Node) {
+func (c *hclConverter) add(out *tree.Node, key string, at tree.Pos, value *tree.Node) {
 	if first := c.find(out, key); first != nil {
 		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
 		return
 	}
-	c.append(out, Entry{key, at, value})
+	c.append(out, tree.Entry{Key: key, Pos: at, Value: value})
 }
 
 // attribute converts one name with its value. A secret's value may be a call of env or
 // file, which is what the keys fromEnvVar and fromFile are in YAML.
-func (c *hclConverter) attribute(name string, at Pos, expr hclsyntax.Expression, f *HCLKey) (string, *Node) {
+func (c *hclConverter) attribute(name string, at tree.Pos, expr hclsyntax.Expression, f *HCLKey) (string, *tree.Node) {
 	if f.Keyed { // The name is the label of an element.
 		return name, c.value(expr, f.Elem)
 	}
-	k := f.spelledKey(name, HCL)
-	if camel := f.spelledKey(name, YAML); k == nil && camel != nil {
+	k := f.spelledKey(name, tree.HCL)
+	if camel := f.spelledKey(name, tree.YAML); k == nil && camel != nil {
 		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.HCLName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
@@ -256,7 +257,7 @@ func (c *hclConverter) attribute(name string, at Pos, expr hclsyntax.Expression,
 }
 
 // block converts a block: an element of a list, or a mapping.
-func (c *hclConverter) block(out *Node, b *hclsyntax.Block, f *HCLKey) {
+func (c *hclConverter) block(out *tree.Node, b *hclsyntax.Block, f *HCLKey) {
 	at := c.pos(b.TypeRange)
 	labelAt := at // of the last label
 	for _, r := range b.LabelRanges {
@@ -268,7 +269,7 @@ func (c *hclConverter) block(out *Node, b *hclsyntax.Block, f *HCLKey) {
 	case f.Form == AnyForm || f.Pairs: // free keys
 		inner := c.body(b.Body, f.listElem(), at)
 		for i, label := range slices.Backward(b.Labels) {
-			inner = MappingOf(at, Entry{label, c.pos(b.LabelRanges[i]), inner})
+			inner = tree.MappingOf(at, tree.Entry{Key: label, Pos: c.pos(b.LabelRanges[i]), Value: inner})
 		}
 		c.add(out, b.Type, at, inner)
 		return
@@ -285,7 +286,7 @@ func (c *hclConverter) block(out *Node, b *hclsyntax.Block, f *HCLKey) {
 		c.fail(labelAt, "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
 		return
 	case k.Label != "" && len(b.Labels) != 1:
-		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+SnakeCase(k.Label), "write "+b.Type+" \"...\" { ... }")
+		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+tree.SnakeCase(k.Label), "write "+b.Type+" \"...\" { ... }")
 		return
 	case k.Form == ListForm && !k.Pairs:
 		form = k.Elem
@@ -293,28 +294,28 @@ func (c *hclConverter) block(out *Node, b *hclsyntax.Block, f *HCLKey) {
 	value := c.body(b.Body, form, at)
 	switch {
 	case k.Pairs:
-		value = PairsOf(value)
+		value = tree.PairsOf(value)
 	case k.Form == ListForm:
-		item := MappingOf(at)
+		item := tree.MappingOf(at)
 		if k.Label != "" {
-			item.Set(TextEntry(k.Label, labelAt, b.Labels[0]))
+			item.Set(tree.TextEntry(k.Label, labelAt, b.Labels[0]))
 		}
 		for _, e := range value.Entries {
 			c.add(item, e.Key, e.Pos, e.Value)
 		}
-		if e := c.find(out, k.Name); e != nil && e.Value.Kind == List {
+		if e := c.find(out, k.Name); e != nil && e.Value.Kind == tree.List {
 			e.Value.Items = append(e.Value.Items, item)
 			return
 		}
-		value = &Node{Kind: List, Pos: at, Items: []*Node{item}}
+		value = &tree.Node{Kind: tree.List, Pos: at, Items: []*tree.Node{item}}
 	}
 	c.add(out, k.Name, at, value)
 }
 
 // unknownBlock reports a block that the schema does not have.
-func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt Pos) {
+func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt tree.Pos) {
 	name := b.Type
-	if known := f.spelledKey(name, HCL); known != nil {
+	if known := f.spelledKey(name, tree.HCL); known != nil {
 		hint := "write " + known.HCLName + " = ..."
 		if known.Block != "" {
 			hint = "write one block for each: " + known.Block + " \"...\" { ... }"
@@ -338,7 +339,7 @@ func (c *hclConverter) shown(r hcl.Range) string {
 }
 
 // value converts an expression to a node for a key.
-func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *Node {
+func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *tree.Node {
 	at := c.pos(expr.Range())
 	text, ok := stringOf(expr)
 	switch e := expr.(type) {
@@ -367,27 +368,27 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *HCLKey) *Node {
 	case !ok:
 		return c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
 	case k.Form == SecretForm:
-		return MappingOf(at, TextEntry("value", at, text))
+		return tree.MappingOf(at, tree.TextEntry("value", at, text))
 	}
-	return &Node{Pos: at, Text: text}
+	return &tree.Node{Pos: at, Text: text}
 }
 
-func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *HCLKey, at Pos) *Node {
-	out := &Node{Kind: List, Pos: at, Items: make([]*Node, 0, len(e.Exprs))}
+func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *HCLKey, at tree.Pos) *tree.Node {
+	out := &tree.Node{Kind: tree.List, Pos: at, Items: make([]*tree.Node, 0, len(e.Exprs))}
 	elem := k.listElem()
 	for _, item := range e.Exprs {
 		v := c.value(item, elem)
-		if v.Kind == Scalar && k.LabelOnly {
+		if v.Kind == tree.Scalar && k.LabelOnly {
 			// A block that has only a label can be written as a plain string.
-			v = MappingOf(v.Pos, Entry{k.Label, v.Pos, v})
+			v = tree.MappingOf(v.Pos, tree.Entry{Key: k.Label, Pos: v.Pos, Value: v})
 		}
 		out.Items = append(out.Items, v)
 	}
 	return out
 }
 
-func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at Pos) *Node {
-	out := MappingOf(at)
+func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at tree.Pos) *tree.Node {
+	out := tree.MappingOf(at)
 	for _, item := range e.Items {
 		keyAt := c.pos(item.KeyExpr.Range())
 		name, ok := objectKey(item.KeyExpr)
@@ -399,7 +400,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *HCLKey, at Pos) *N
 		c.add(out, key, keyAt, value)
 	}
 	if k.Pairs {
-		return PairsOf(out)
+		return tree.PairsOf(out)
 	}
 	return out
 }
@@ -426,10 +427,10 @@ func stringOf(expr hclsyntax.Expression) (string, bool) {
 }
 
 // source converts env("NAME") and file("path") to a mapping with the key of that source.
-func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at Pos) *Node {
+func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at tree.Pos) *tree.Node {
 	name := c.pos(e.NameRange)
 	key := map[string]string{"env": "fromEnvVar", "file": "fromFile"}[e.Name]
-	var value *Node
+	var value *tree.Node
 	switch {
 	case key == "":
 		key, value = "value", c.fail(name, "unknown function "+quote(e.Name), "the functions are env and file")
@@ -438,5 +439,5 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at Pos) *Node {
 	default:
 		value = c.value(e.Args[0], anyValue)
 	}
-	return MappingOf(at, Entry{key, at, value})
+	return tree.MappingOf(at, tree.Entry{Key: key, Pos: at, Value: value})
 }

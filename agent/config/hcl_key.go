@@ -1,6 +1,10 @@
 package config
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
+)
 
 // HCLKey describes a key of the schema as far as the HCL parser must know it. Unlike YAML, an HCL file does not show
 // the structure of its values: a block may be a mapping or one element of a list, and its label is the value of a key.
@@ -46,9 +50,9 @@ func (k *HCLKey) listElem() *HCLKey { return cmp.Or(k.Item, anyValue) }
 func (k *HCLKey) compound() *HCLKey { return cmp.Or(k.Compound, k) }
 
 // spelledKey returns the key of a mapping that a file of the given language spells name, or nil.
-func (k *HCLKey) spelledKey(name string, d Dialect) *HCLKey {
+func (k *HCLKey) spelledKey(name string, d tree.Dialect) *HCLKey {
 	for _, key := range k.Keys {
-		if d == HCL && key.HCLName == name || d == YAML && key.Name == name {
+		if d == tree.HCL && key.HCLName == name || d == tree.YAML && key.Name == name {
 			return key
 		}
 	}

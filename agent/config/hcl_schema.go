@@ -3,11 +3,12 @@ package config
 import (
 	"sync"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // readHCL parses an HCL file of the configuration.
-func readHCL(src *Source) (*Node, Diagnostics) {
+func readHCL(src *tree.Source) (*tree.Node, Diagnostics) {
 	return parseHCL(src, hclSchema(), func(from, to int) bool { return hides(src, from, to) })
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -22,7 +23,7 @@ const hclPartSize = 64 << 10
 // hclSplitter divides an HCL file into parts that can be parsed separately, and checks the limits
 // before the library sees the text. It only has to be exact for valid files.
 type hclSplitter struct {
-	src     *Source
+	src     *tree.Source
 	schema  *HCLKey
 	at      int // offset of the next byte
 	depth   int
@@ -34,7 +35,7 @@ type hclSplitter struct {
 
 // splitHCL returns the offsets at which the parts end, or the first limit that the file exceeds. A
 // part ends with the first statement that brings it to partSize bytes.
-func splitHCL(src *Source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
+func splitHCL(src *tree.Source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
 	s := hclSplitter{src: src, schema: schema}
 	for start := 0; s.at < len(src.Text) && s.stop == 0 && s.problem == nil; {
 		if s.token(); s.depth == 0 && src.Text[s.at-1] == '\n' && s.stop == 0 {
@@ -108,7 +109,7 @@ func (s *hclSplitter) word(start int) {
 		s.at++
 	}
 	if s.tokens == 0 {
-		key := s.schema.spelledKey(string(text[start:s.at]), HCL)
+		key := s.schema.spelledKey(string(text[start:s.at]), tree.HCL)
 		s.inLong = key != nil && key.Long
 	}
 	if number && s.at-start > maxHCLNumber {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/test/lib/configseeds"
 )
@@ -12,7 +13,7 @@ var withLongList = &HCLKey{Keys: []*HCLKey{{Name: "jobs", HCLName: "jobs", Form:
 
 func TestHCLTokenLimitAppliesPerElement(t *testing.T) {
 	text := "\ufeffjobs = [" + strings.Repeat(`{name = "a", command = "b"},`, maxHCLTokens/5) + "]"
-	if _, ds := splitHCL(&Source{Text: readfile.UTF8([]byte(text))}, withLongList, hclPartSize); ds != nil {
+	if _, ds := splitHCL(&tree.Source{Text: readfile.UTF8([]byte(text))}, withLongList, hclPartSize); ds != nil {
 		t.Error(ds)
 	}
 }
@@ -27,7 +28,7 @@ func FuzzSplitHCL(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		src := &Source{Text: UnixLines(readfile.UTF8([]byte(text))), Dialect: HCL}
+		src := &tree.Source{Text: tree.UnixLines(readfile.UTF8([]byte(text))), Dialect: tree.HCL}
 		ends, exceeded := splitHCL(src, withLongList, 1)
 		if exceeded != nil && len(text) > maxDepth || checkText(src) != nil {
 			return

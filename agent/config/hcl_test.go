@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 func hidesNothing(int, int) bool { return false }
@@ -14,7 +16,7 @@ func TestDuplicatesInLongHCLMapping(t *testing.T) {
 	for i := range 2 * scannedKeys {
 		keys += fmt.Sprintf("A%d = 1\n", i)
 	}
-	src := &Source{Text: []byte("a = {\n" + keys + keys + "}"), Dialect: HCL}
+	src := &tree.Source{Text: []byte("a = {\n" + keys + keys + "}"), Dialect: tree.HCL}
 	_, problems := parseHCL(src, anyValue, hidesNothing)
 	assert.Len(t, problems.Errors(), 2*scannedKeys, "each duplicate key should be an error")
 }

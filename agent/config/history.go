@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // History limits what the data directory keeps of past runs.
@@ -17,22 +19,22 @@ type History struct {
 }
 
 // readSizes reads the sizes of the history section, which may be nil.
-func (h *History) readSizes(out *collector, s *Node) {
+func (h *History) readSizes(out *collector, s *tree.Node) {
 	h.MaxSize = sizeOf(out, s.Get("maxSize"), "history.maxSize", "1M")
-	h.MaxOutput = sizeOf(out, cmp.Or(s.Get("maxOutput"), &Node{Text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
+	h.MaxOutput = sizeOf(out, cmp.Or(s.Get("maxOutput"), &tree.Node{Text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
 }
 
 // noteAgeWithoutUnit notes a maxAge that is a plain number, which many take for days. n may be nil.
-func noteAgeWithoutUnit(out *collector, n *Node) {
+func noteAgeWithoutUnit(out *collector, n *tree.Node) {
 	if _, isNumber := parseInt(textOr(n, "")); isNumber {
-		message := Spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.Text + " seconds"
+		message := tree.Spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.Text + " seconds"
 		out.note(n.Pos, "history.maxAge", message, "write "+n.Text+"d for days, or "+n.Text+"s for seconds")
 	}
 }
 
 // sizeOf reads a number of bytes, and reports one below least. It returns 0 if n is absent or invalid.
-func sizeOf(out *collector, n *Node, key, least string) int64 {
-	if !n.Is(Scalar) {
+func sizeOf(out *collector, n *tree.Node, key, least string) int64 {
+	if !n.Is(tree.Scalar) {
 		return 0
 	}
 	low, _ := parseBytes(least)

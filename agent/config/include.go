@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // include reads what a file includes, in order.
-func (r *fileReader) include(f *file, paths *Node) {
+func (r *fileReader) include(f *file, paths *tree.Node) {
 	for _, p := range paths.Items {
 		switch {
 		case r.full:
@@ -29,7 +30,7 @@ func (r *fileReader) include(f *file, paths *Node) {
 }
 
 // includeFile reads the file that a value of include names. It returns nil if the path is not allowed.
-func (r *fileReader) includeFile(p *Node) *file {
+func (r *fileReader) includeFile(p *tree.Node) *file {
 	if bundleOf(p.Src) == nil {
 		if r.closesCycle(p, absolute(p.Path())) {
 			return nil
@@ -44,7 +45,7 @@ func (r *fileReader) includeFile(p *Node) *file {
 }
 
 // includeMatches reads the files that a pattern matches, except the one in which it is written.
-func (r *fileReader) includeMatches(pattern *Node) (files []*file) {
+func (r *fileReader) includeMatches(pattern *tree.Node) (files []*file) {
 	if bundleOf(pattern.Src) != nil && within(r.collector, pattern, "include") == "" {
 		return nil
 	}
@@ -58,7 +59,7 @@ func (r *fileReader) includeMatches(pattern *Node) (files []*file) {
 		r.note(pattern.Pos, "include", "no file matches "+quote(pattern.Text), "the pattern is relative to this file's directory")
 	}
 	for _, match := range matches {
-		p := &Node{Pos: pattern.Pos, Text: match}
+		p := &tree.Node{Pos: pattern.Pos, Text: match}
 		isSelf := absolute(p.Path()) == absolute(p.Src.Name)
 		if !isSelf && !r.full {
 			files = append(files, r.includeFile(p))
@@ -68,7 +69,7 @@ func (r *fileReader) includeMatches(pattern *Node) (files []*file) {
 }
 
 // closesCycle reports an error if the file with a source.path is being read. p is the value that names it.
-func (r *fileReader) closesCycle(p *Node, path string) bool {
+func (r *fileReader) closesCycle(p *tree.Node, path string) bool {
 	open := r.files[path]
 	if open == nil || open.depth == 0 {
 		return false

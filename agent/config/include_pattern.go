@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // maxMatches bounds each level of a pattern. Links to parent directories would multiply the paths.
@@ -20,7 +22,7 @@ func isPattern(text string) bool { return strings.Contains(text, "*") }
 
 // expand returns the paths that a pattern matches, in name order. They begin as the pattern does. A hidden name matches
 // only a part of the pattern that is hidden too.
-func (r *fileReader) expand(pattern *Node, hidden func(name string) bool) ([]string, error) {
+func (r *fileReader) expand(pattern *tree.Node, hidden func(name string) bool) ([]string, error) {
 	text := filepath.ToSlash(pattern.Text)
 	if strings.Contains(text, "**") {
 		return nil, errors.New("** is not supported")
@@ -34,7 +36,7 @@ func (r *fileReader) expand(pattern *Node, hidden func(name string) bool) ([]str
 		}
 		var matches []string
 		for _, dir := range paths {
-			names, err := r.namesIn(&Node{Pos: pattern.Pos, Text: dir})
+			names, err := r.namesIn(&tree.Node{Pos: pattern.Pos, Text: dir})
 			if err != nil {
 				return nil, fmt.Errorf("cannot read %s: %s", dir, reason(err))
 			}
@@ -53,7 +55,7 @@ func (r *fileReader) expand(pattern *Node, hidden func(name string) bool) ([]str
 }
 
 // namesIn returns the sorted names in the directory that a value refers to; none if that is no directory.
-func (r *fileReader) namesIn(dir *Node) ([]string, error) {
+func (r *fileReader) namesIn(dir *tree.Node) ([]string, error) {
 	var names []string
 	var err error
 	switch b := bundleOf(dir.Src); {

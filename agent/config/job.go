@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -22,7 +23,7 @@ const maxNameLength = 128
 type jobBuilder struct {
 	*jobReader
 	*rawJob
-	all *Node // own and defaults merged
+	all *tree.Node // own and defaults merged
 }
 
 // defaultShell returns the default shell. It is empty on Windows, which selects the command
@@ -68,7 +69,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.warnOfIgnoredInterpreter()
 	b.refuseUnshippedProgram()
 	b.environment()
-	b.job.LiteralPath = b.own.Src != nil && b.own.Src.Dialect == Crontab
+	b.job.LiteralPath = b.own.Src != nil && b.own.Src.Dialect == tree.Crontab
 	b.namesWithoutEnvFile()
 	b.parameters()
 	b.warnOfSkippedVariables()
@@ -100,10 +101,10 @@ func (b *jobBuilder) readKeys() {
 }
 
 // commandValue returns the value of command or script, or nil.
-func (r *rawJob) commandValue() *Node { return cmp.Or(r.own.Get("command"), r.own.Get("script")) }
+func (r *rawJob) commandValue() *tree.Node { return cmp.Or(r.own.Get("command"), r.own.Get("script")) }
 
 // name checks the present or the former name of the job.
-func (b *jobBuilder) name(key string, n *Node) {
+func (b *jobBuilder) name(key string, n *tree.Node) {
 	switch {
 	case n.Blank():
 		b.fail(n.Pos, key, "the name is empty", "")
@@ -117,7 +118,7 @@ func (b *jobBuilder) name(key string, n *Node) {
 // maxDescriptionLength is in characters. Each list of jobs and each report carries the whole text.
 const maxDescriptionLength = 2000
 
-func (b *jobBuilder) description(n *Node) {
+func (b *jobBuilder) description(n *tree.Node) {
 	b.job.Description = strings.TrimSpace(n.Text)
 	if length := utf8.RuneCountInString(b.job.Description); length > maxDescriptionLength {
 		message := fmt.Sprintf("the description has %d characters, at most %d are allowed", length, maxDescriptionLength)
@@ -127,7 +128,7 @@ func (b *jobBuilder) description(n *Node) {
 
 // key checks what the schema cannot express for one key, and reads those without a field of
 // the same name.
-func (b *jobBuilder) key(key string, n *Node) {
+func (b *jobBuilder) key(key string, n *tree.Node) {
 	j := b.job
 	switch key {
 	case "name", "renamedFrom":
@@ -148,9 +149,9 @@ func (b *jobBuilder) key(key string, n *Node) {
 	case "command":
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
 		b.noteLinesForCmd(n)
-		if n.Kind == List && len(n.Items) == 0 {
+		if n.Kind == tree.List && len(n.Items) == 0 {
 			b.fail(n.Pos, key, "the command is an empty list", "list the program, then its arguments")
-		} else if n.Kind == List && n.Items[0].Blank() {
+		} else if n.Kind == tree.List && n.Items[0].Blank() {
 			b.fail(n.Items[0].Pos, key, "the first entry of the command is empty", "list the program, then its arguments")
 		}
 	case "shell":
@@ -160,11 +161,11 @@ func (b *jobBuilder) key(key string, n *Node) {
 		b.streamPrefix(n)
 	case "workingDirectory":
 		b.noNUL(n, key)
-		if n.Kind == Scalar && n.Text != "" && !filepath.IsAbs(n.Text) { // blank clears an inherited value
+		if n.Kind == tree.Scalar && n.Text != "" && !filepath.IsAbs(n.Text) { // blank clears an inherited value
 			b.must(n, key, "an absolute path")
 		}
 	case "startingDeadline":
-		j.OwnDeadline = n.Kind == Scalar
+		j.OwnDeadline = n.Kind == tree.Scalar
 	case "executionTimeout":
 		if j.ExecutionTimeout == forever {
 			j.ExecutionTimeout = 0
@@ -183,7 +184,7 @@ func (b *jobBuilder) key(key string, n *Node) {
 		j.OnMiss = b.hooks(key, n)
 	case "onLate":
 		if j.OnLate = b.hooks(key, n); j.SLA == (jobspec.SLA{}) && b.own.Get(key) != nil {
-			b.fail(n.Pos, key, Spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
+			b.fail(n.Pos, key, tree.Spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "onApproval":
 		if hooks := b.hooks(key, n); j.Approval {
@@ -211,37 +212,37 @@ func (b *jobBuilder) key(key string, n *Node) {
 var retryKeys = jobKeys.key("onFailure").key("retry")
 
 // partialRetry notes where a default undoes what the keys of a retry section ask for.
-func (b *jobBuilder) partialRetry(n *Node) {
+func (b *jobBuilder) partialRetry(n *tree.Node) {
 	switch r := &b.job.Retry; {
-	case !n.Is(Mapping):
+	case !n.Is(tree.Mapping):
 	case len(n.Entries) == 1 && n.Get("initialDelay").IsShort() && b.own.Get("onFailure").Get("retry") == nil:
 		// retryDelay in defaults is meant for those jobs that have retries.
 	case n.Get("maximumRetries") == nil:
 		b.ambiguous(n, "onFailure.retry", "the job is not retried, because it does not set the number of retries",
 			"to retry, add a number such as "+assignment(n, "retries", "3")+" to the job; to keep the job without retries, add "+assignment(n, "retries", "0"))
 	case r.Interrupted && r.Maximum == 0:
-		b.note(n.Get("maximumRetries").Pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+Spell(n.Get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
+		b.note(n.Get("maximumRetries").Pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+tree.Spell(n.Get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
 	}
 }
 
 // commandOf reads a command: a line for the shell, or a list of arguments.
-func (d *decoder) commandOf(n *Node, key string) (line string, argv []string) {
+func (d *decoder) commandOf(n *tree.Node, key string) (line string, argv []string) {
 	for _, item := range n.OneOrMany() {
 		d.noNUL(item, key)
 		if name := firstInvisible(item.Text); name != "" {
 			d.note(item.Pos, key, "the command contains "+name+", which does not separate words", invisibleHint)
 		}
 	}
-	if n.Kind == Scalar {
+	if n.Kind == tree.Scalar {
 		return n.Text, nil
 	}
 	return "", texts(n.Items)
 }
 
 // noNUL rejects NUL, which cannot be passed to a process.
-func (d *decoder) noNUL(n *Node, key string) {
-	if n.Kind == Scalar && strings.Contains(n.Text, "\x00") {
-		d.fail(n.Pos, key, Spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
+func (d *decoder) noNUL(n *tree.Node, key string) {
+	if n.Kind == tree.Scalar && strings.Contains(n.Text, "\x00") {
+		d.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
 	}
 }
 
@@ -249,9 +250,9 @@ func (d *decoder) noNUL(n *Node, key string) {
 // one: yacron2 1.2 appended it.
 func (b *jobBuilder) replacedLists() {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
-		path := func(n *Node) *Node { return n.Get(hook).Get("report").Get("shell").Get("command") }
+		path := func(n *tree.Node) *tree.Node { return n.Get(hook).Get("report").Get("shell").Get("command") }
 		own, inherited := path(b.own), path(b.defaults)
-		if own.Is(List) && inherited.Is(List) && !b.own.Get(hook).Get("report").IsShort() {
+		if own.Is(tree.List) && inherited.Is(tree.List) && !b.own.Get(hook).Get("report").IsShort() {
 			b.note(own.Pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
 		}
 	}
@@ -259,7 +260,7 @@ func (b *jobBuilder) replacedLists() {
 
 // streamPrefix checks the placeholders: {job_name}, {stream_name}, and doubled braces
 // for literal ones.
-func (b *jobBuilder) streamPrefix(n *Node) {
+func (b *jobBuilder) streamPrefix(n *tree.Node) {
 	const hint = "the placeholders are {job_name} and {stream_name}; write {{ and }} for braces"
 	text := n.Text
 	for i := 0; i < len(text); i++ {
@@ -267,16 +268,16 @@ func (b *jobBuilder) streamPrefix(n *Node) {
 		case strings.HasPrefix(text[i:], "{{"), strings.HasPrefix(text[i:], "}}"):
 			i++
 		case text[i] == '}':
-			b.fail(n.At(i), "streamPrefix", "unmatched } in "+Spell(n, "streamPrefix"), hint)
+			b.fail(n.At(i), "streamPrefix", "unmatched } in "+tree.Spell(n, "streamPrefix"), hint)
 			return
 		case text[i] == '{':
 			end := strings.IndexByte(text[i:], '}')
 			if end < 0 {
-				b.fail(n.At(i), "streamPrefix", "unclosed { in "+Spell(n, "streamPrefix"), hint)
+				b.fail(n.At(i), "streamPrefix", "unclosed { in "+tree.Spell(n, "streamPrefix"), hint)
 				return
 			}
 			if name := text[i+1 : i+end]; name != "job_name" && name != "stream_name" {
-				b.fail(n.At(i), "streamPrefix", "unknown placeholder "+quote(text[i:i+end+1])+" in "+Spell(n, "streamPrefix"), hint)
+				b.fail(n.At(i), "streamPrefix", "unknown placeholder "+quote(text[i:i+end+1])+" in "+tree.Spell(n, "streamPrefix"), hint)
 				return
 			}
 			i += end

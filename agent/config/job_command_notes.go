@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -26,7 +27,7 @@ func (b *jobBuilder) noteBackground() {
 }
 
 // forbidText names the policy Forbid as the value n has it.
-func forbidText(n *Node) string {
+func forbidText(n *tree.Node) string {
 	if n.IsShort() {
 		return "overlap"
 	}
@@ -37,8 +38,8 @@ func forbidText(n *Node) string {
 var shellArguments = lazyregexp.New(`\S\s+(?:[-+/]|[^\s/\\]+(?:\s+-|$))`)
 
 // noteShellArguments notes a shell such as "/bin/bash -e", which is taken as the name of one file. n may be nil.
-func (d *decoder) noteShellArguments(n *Node, key string) {
-	if n.Is(Scalar) && shellArguments().MatchString(n.Text) && !d.host.Executable(n.Text) {
+func (d *decoder) noteShellArguments(n *tree.Node, key string) {
+	if n.Is(tree.Scalar) && shellArguments().MatchString(n.Text) && !d.host.Executable(n.Text) {
 		d.note(n.Pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
 			"write only the path of the shell, and set its options in the command, as in: set -e; ...")
 	}

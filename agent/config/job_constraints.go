@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -11,13 +12,13 @@ import (
 // nodes reads where the job may run.
 func (b *jobBuilder) nodes() {
 	n := b.all.Get("nodes")
-	if !n.Is(List) {
+	if !n.Is(tree.List) {
 		return
 	}
 	seen := map[string]bool{}
 	for _, item := range n.Items {
 		switch name := strings.TrimPrefix(item.Text, "!"); {
-		case item.Bad || item.Kind != Scalar:
+		case item.Bad || item.Kind != tree.Scalar:
 		case name == "":
 			b.fail(item.Pos, "nodes", quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
@@ -50,7 +51,7 @@ func (b *jobBuilder) excludeAllButOne() {
 	if b.onlyJob == "" {
 		return
 	}
-	isEntry := b.own.Src != nil && b.own.Src.Dialect == Crontab
+	isEntry := b.own.Src != nil && b.own.Src.Dialect == tree.Crontab
 	b.job.Excluded = b.job.Name != b.onlyJob && !isEntry
 }
 
@@ -82,7 +83,7 @@ func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 	if err := b.host.CheckLimits(limit); err != nil {
 		n := b.all.Get(key)
 		b.add(n.Pos, Diagnostic{
-			Severity: Warning, Key: key, Ignored: isProblem, Message: Spell(n, key) + " has no effect here: " + err.Error(),
+			Severity: Warning, Key: key, Ignored: isProblem, Message: tree.Spell(n, key) + " has no effect here: " + err.Error(),
 			Hint: "the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory",
 		})
 	}

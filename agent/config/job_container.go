@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/container"
@@ -57,7 +58,7 @@ func (b *jobBuilder) choosePlace() {
 	}
 }
 
-func (b *jobBuilder) checkRunningContainer(n *Node) {
+func (b *jobBuilder) checkRunningContainer(n *tree.Node) {
 	j := b.job
 	if !container.IsName(j.Container) {
 		b.must(n, "container", "the name of a container, a Compose service, or PROJECT/SERVICE")
@@ -75,16 +76,16 @@ func (b *jobBuilder) checkRunningContainer(n *Node) {
 	}
 }
 
-func (b *jobBuilder) checkImage(n *Node) {
+func (b *jobBuilder) checkImage(n *tree.Node) {
 	if err := container.CheckImage(b.job.Image); err != nil {
 		b.fail(n.Pos, "image", quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
 	}
 	for _, item := range b.all.Get("volumes").Elements() {
-		if err := container.CheckVolume(item.Text); err != nil && item.Kind == Scalar && !item.Bad {
+		if err := container.CheckVolume(item.Text); err != nil && item.Kind == tree.Scalar && !item.Bad {
 			b.fail(item.Pos, "volumes", "the volume "+quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
 		}
 	}
-	if n := b.own.Get("command"); n.Is(Scalar) && n.Blank() {
+	if n := b.own.Get("command"); n.Is(tree.Scalar) && n.Blank() {
 		b.fail(n.Pos, "command", "the command is empty", "to run the image's own command, remove this key")
 	}
 }
@@ -109,9 +110,9 @@ func (b *jobBuilder) refuseIn(place, key string, hasEffect bool, hint string) {
 		return
 	}
 	if b.own.Get(key) == nil {
-		hint = "move " + Spell(n, key) + " from defaults to the jobs that need it"
+		hint = "move " + tree.Spell(n, key) + " from defaults to the jobs that need it"
 	}
-	b.fail(n.Pos, key, Spell(n, key)+" cannot be combined with "+place, hint)
+	b.fail(n.Pos, key, tree.Spell(n, key)+" cannot be combined with "+place, hint)
 }
 
 // engineCommand matches the beginning of a command that runs work in a container. The group is exec or run.
@@ -120,7 +121,7 @@ var engineCommand = lazyregexp.New(`^\s*(?:exec\s+|sudo\s+)?(?:\S*/)?(?:docker|p
 // noteEngineCommand notes a command whose work would outlive its run. Crontabs cannot use the keys that prevent that.
 func (b *jobBuilder) noteEngineCommand() {
 	n := b.own.Get("command")
-	if n == nil || b.own.Src != nil && b.own.Src.Dialect == Crontab {
+	if n == nil || b.own.Src != nil && b.own.Src.Dialect == tree.Crontab {
 		return
 	}
 	c := &b.job.Command

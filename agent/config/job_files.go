@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
@@ -13,7 +14,7 @@ func readJobFile(path string, limit int64) ([]byte, error) {
 
 // fileProblem says why a file that jobs refer to cannot be used.
 type fileProblem struct {
-	at                 Pos
+	at                 tree.Pos
 	key, message, hint string
 }
 
@@ -35,7 +36,7 @@ func (b *jobBuilder) continueWithout(p fileProblem, needed bool) {
 		b.warn(p.at, p.key, p.message, p.hint)
 		return
 	}
-	b.disable(&Node{Pos: p.at}, p.key, p.message, nil)
+	b.disable(&tree.Node{Pos: p.at}, p.key, p.message, nil)
 	b.lacksFile = true
 	b.cfg.lackingFile = append(b.cfg.lackingFile, b.job)
 }

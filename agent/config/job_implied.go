@@ -1,5 +1,7 @@
 package config
 
+import "github.com/yacron2/yacron2/agent/config/tree"
+
 // impliedDefaults adjusts the defaults that would otherwise undo a setting of the job.
 func (b *jobBuilder) impliedDefaults() {
 	j := b.job
@@ -16,7 +18,7 @@ func (b *jobBuilder) impliedDefaults() {
 func (b *jobBuilder) noteUncapturedRules() {
 	note := func(rule, capture string) {
 		n := b.all.Get("failsWhen").Get(rule)
-		b.note(n.Pos, "failsWhen."+rule, Spell(n, rule)+" has no effect, because "+Spell(n, capture)+" is false", "remove one of the keys")
+		b.note(n.Pos, "failsWhen."+rule, tree.Spell(n, rule)+" has no effect, because "+tree.Spell(n, capture)+" is false", "remove one of the keys")
 	}
 	if b.job.FailsWhen.ProducesStdout && !b.job.CaptureStdout {
 		note("producesStdout", "captureStdout")

@@ -1,6 +1,9 @@
 package config
 
-import "github.com/yacron2/yacron2/election"
+import (
+	"github.com/yacron2/yacron2/agent/config/tree"
+	"github.com/yacron2/yacron2/election"
+)
 
 // notePoolKeys notes where distribution and retry.elsewhere have no effect. Values from defaults are not noted, because
 // they are meant for the jobs to which they apply.
@@ -33,7 +36,7 @@ func (b *jobBuilder) whenDistributionIsIgnored() string {
 func (b *jobBuilder) whenElsewhereIsIgnored() string {
 	limit := b.all.Get("onFailure").Get("retry").Get("maximumRetries")
 	if limit != nil && !limit.Bad && b.job.Retry.Maximum == 0 { // partialRetry notes a missing limit.
-		return "while " + Spell(limit, "maximumRetries") + " is 0"
+		return "while " + tree.Spell(limit, "maximumRetries") + " is 0"
 	}
 	return b.whenNoNodeIsChosen()
 }

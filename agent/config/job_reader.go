@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
@@ -38,7 +39,7 @@ type jobReader struct {
 	earlierEnvFiles  map[string]envFile     // of Sources.Previous, by path
 	outdatedEnvFiles map[string]fileProblem // see reportOutdatedEnvFiles
 
-	mailedEntries map[Pos]crontabEntry // see mailCopiedEntry
+	mailedEntries map[tree.Pos]crontabEntry // see mailCopiedEntry
 
 	shipper        *shipper
 	sets           memo[shippedSet, *jobfiles.Set]
@@ -46,13 +47,13 @@ type jobReader struct {
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]
-	entries        [32]Entry // of jobBuilder.all, reused for each job
+	entries        [32]tree.Entry // of jobBuilder.all, reused for each job
 	lastNames      variableList
 	lastEnv        sharedEnv
-	lastRunAs      *Account        // consecutive jobs with the same account share it
-	checkedZone    bool            // see checkLocalZone
-	checkedLimits  map[string]bool // see checkLimit
-	checkedSecrets map[*Node]bool  // see checkSecretFile
+	lastRunAs      *Account            // consecutive jobs with the same account share it
+	checkedZone    bool                // see checkLocalZone
+	checkedLimits  map[string]bool     // see checkLimit
+	checkedSecrets map[*tree.Node]bool // see checkSecretFile
 }
 
 // read builds the jobs of all files and checks the rules that involve several of them.
@@ -68,7 +69,7 @@ func (jr *jobReader) read(raw []rawJob) {
 			byName[r.job.Name] = r
 		} else if r.job.Name != "" {
 			hint := "rename one of them"
-			if r.own.Src.Dialect == Crontab {
+			if r.own.Src.Dialect == tree.Crontab {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
 			if bundleOf(r.own.Src) != bundleOf(first.own.Src) {
@@ -97,7 +98,7 @@ func (jr *jobReader) read(raw []rawJob) {
 // warnSimultaneous warns if at least ten jobs, and more than a quarter of all, start at one instant.
 // A job that uses a limit does not count, because the limit decides how many start.
 func warnSimultaneous(out *collector, raw []rawJob) {
-	groups := map[schedule.Key][]*Node{}
+	groups := map[schedule.Key][]*tree.Node{}
 	total := 0
 	for _, r := range raw {
 		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && j.Schedule.Timed() {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
@@ -34,14 +35,14 @@ func (b *jobBuilder) shippedFiles() {
 }
 
 // scriptPath reads the key script as the job's command. It returns the value that names the file, or nil.
-func (b *jobBuilder) scriptPath() *Node {
+func (b *jobBuilder) scriptPath() *tree.Node {
 	n := b.own.Get("script")
 	if n == nil || n.Bad {
 		return nil
 	}
 	words := n.OneOrMany()
 	switch {
-	case len(words) > 0 && words[0].Kind != Scalar: // The checker reports it.
+	case len(words) > 0 && words[0].Kind != tree.Scalar: // The checker reports it.
 	case b.own.Get("command") != nil:
 		b.fail(n.Pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
 	case len(words) == 0 || words[0].Blank():
@@ -55,7 +56,7 @@ func (b *jobBuilder) scriptPath() *Node {
 }
 
 // readSet reads the job's files. script and list may be nil.
-func (b *jobBuilder) readSet(script, list *Node) (*jobfiles.Set, error) {
+func (b *jobBuilder) readSet(script, list *tree.Node) (*jobfiles.Set, error) {
 	// The jobs that forEach makes from one definition have the same YAML nodes, so they share one Set.
 	return b.sets.get(shippedSet{b.own.Src, script, list}, func(shippedSet) (*jobfiles.Set, error) {
 		files, err := b.shipper.listed(b.own.Src, list)
@@ -79,12 +80,12 @@ func (b *jobBuilder) readSet(script, list *Node) (*jobfiles.Set, error) {
 
 // shippedSet identifies the values from which a jobfiles.Set is read.
 type shippedSet struct {
-	job          *Source
-	script, list *Node
+	job          *tree.Source
+	script, list *tree.Node
 }
 
 // readScript checks the script in a set, and finds out how to run it.
-func (b *jobBuilder) readScript(set *jobfiles.Set, n *Node) error {
+func (b *jobBuilder) readScript(set *jobfiles.Set, n *tree.Node) error {
 	name, _ := nameOf(b.own.Src, n) // The file has been read.
 	text := set.File(name).Content
 	interpreter, extension := interpreterOf(text), strings.ToLower(path.Ext(name))
@@ -170,7 +171,7 @@ func editorFault(name string, text []byte) string {
 }
 
 // warnOfSourcedFile warns if a shell script in files has an editorFault. Other files may be data, and are not checked.
-func (b *jobBuilder) warnOfSourcedFile(list *Node, f *jobfiles.File) {
+func (b *jobBuilder) warnOfSourcedFile(list *tree.Node, f *jobfiles.File) {
 	if ext := path.Ext(f.Name); ext != ".sh" && ext != ".bash" {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -17,7 +18,7 @@ import (
 // shell or bash. Other commands run as written.
 func (b *jobBuilder) shellOptions() {
 	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.Str("shell")
-	isCrontab := b.own.Src != nil && b.own.Src.Dialect == Crontab
+	isCrontab := b.own.Src != nil && b.own.Src.Dialect == tree.Crontab
 	hasOtherShell := runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell)
 	if isCrontab || hasOtherShell {
 		return

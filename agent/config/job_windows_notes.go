@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -27,7 +28,7 @@ func (b *jobBuilder) useWindowsZone() {
 }
 
 // noteLinesForCmd notes a command of several lines that runs with cmd.exe, which silently drops all but the first.
-func (b *jobBuilder) noteLinesForCmd(command *Node) {
+func (b *jobBuilder) noteLinesForCmd(command *tree.Node) {
 	hasSeveralLines := strings.Contains(strings.TrimRight(b.job.Command.Line, " \t\r\n"), "\n")
 	if hasSeveralLines && !b.disk.portable && run.UsesCmd(b.job.Shell) {
 		b.note(command.Pos, "command", "cmd.exe runs only the first line of this command", "join the lines with &&, or move them to a script")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/lists"
 )
@@ -162,7 +163,7 @@ func (w schemaWriter) list(f *field) jsonObject {
 func (w schemaWriter) variables(f *field) jsonObject {
 	var sources []jsonObject
 	for _, k := range f.elem.keys {
-		if IsSecretSource(k.name) {
+		if tree.IsSecretSource(k.name) {
 			sources = append(sources, jsonObject{"required": []string{k.name}})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -105,7 +106,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 	l := newLoader(sources)
 	files := l.roots()
 	if l.full {
-		return nil, l.result(Pos{})
+		return nil, l.result(tree.Pos{})
 	}
 	cfg := l.assemble(files)
 	return cfg, l.result(l.clusterAt)
@@ -114,7 +115,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.files.read(&Source{Name: in.Name, Path: in.Name, Text: []byte(in.Text), Info: &sourceInfo{root: absolute(".")}}))
+		files = append(files, l.files.read(&tree.Source{Name: in.Name, Path: in.Name, Text: []byte(in.Text), Info: &sourceInfo{root: absolute(".")}}))
 	}
 	for _, path := range l.sources.Files {
 		files = append(files, l.files.named(path))
@@ -138,9 +139,9 @@ type loader struct {
 	jobs      *jobReader
 	cfg       *Config // the result so far
 	inputs    inputFiles
-	clusterAt Pos // of the key cluster
+	clusterAt tree.Pos // of the key cluster
 
-	overridden []Entry // the host's sections that applied sections replace
+	overridden []tree.Entry // the host's sections that applied sections replace
 }
 
 func newLoader(sources Sources) *loader {
@@ -148,14 +149,14 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}, listed: map[string]bool{}}
 	disk.patternDirs = map[string]bool{}
 	disk.staged = sources.Staged
-	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, trial: sources.Trial, values: map[*Node]any{}}
+	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, trial: sources.Trial, values: map[*tree.Node]any{}}
 	d.ambiguities = ambiguityRule{refuses: sources.RefuseAmbiguous, accepted: &cfg.Ambiguities}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, starting: sources.Starting,
-		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*Node]bool{}, checkedLimits: map[string]bool{},
-		mailedEntries: map[Pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
+		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*tree.Node]bool{}, checkedLimits: map[string]bool{},
+		mailedEntries: map[tree.Pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
-			byNode: map[*Node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
+			byNode: map[*tree.Node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
 	if sources.Previous != nil {
 		host.last = sources.Previous.lookups
@@ -179,9 +180,9 @@ func newLoader(sources Sources) *loader {
 
 // gather returns the jobs and the other top-level keys of all files, those of the applied Bundle last, and the
 // defaults of the file with the crontabs section.
-func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *Node) {
-	limits := &Node{Kind: Mapping}
-	all = &Node{Kind: Mapping, Entries: []Entry{{Key: "limits", Value: limits}}}
+func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *tree.Node) {
+	limits := &tree.Node{Kind: tree.Mapping}
+	all = &tree.Node{Kind: tree.Mapping, Entries: []tree.Entry{{Key: "limits", Value: limits}}}
 	done := map[*file]bool{}
 	defaults := defaultsUse{used: map[*file]bool{}}
 	var visit func(f *file)
@@ -243,7 +244,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.InMemory = all.Find("dataDir") != nil && cfg.DataDir == ""
 	if n := all.Get("shutdownTimeout"); n != nil {
 		if v, ok := parseSeconds(n.Text); ok && !(v > 0) {
-			l.fail(n.Pos, "shutdownTimeout", Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.Text), "remove the key to wait without a limit")
+			l.fail(n.Pos, "shutdownTimeout", tree.Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.Text), "remove the key to wait without a limit")
 		}
 	}
 	cfg.Logging = readLogging(l.decoder, all)
@@ -257,7 +258,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Apply = l.apply(all.Find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.Get("telemetry"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
-	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, MappingOf(Pos{}, slices.Concat(all.Entries, l.overridden)...))
+	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, tree.MappingOf(tree.Pos{}, slices.Concat(all.Entries, l.overridden)...))
 	l.jobs.withheldEnv = slices.Compact(slices.Sorted(slices.Values(append(jobspec.SecretNames(os.Environ()), l.jobs.secretEnv...))))
 	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole(all)
@@ -271,7 +272,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	l.checkDataDir(all)
 	l.checkLogFile(all.Get("logging"))
-	if e := all.Find("crontabs"); e != nil && e.Value.Kind == Mapping {
+	if e := all.Find("crontabs"); e != nil && e.Value.Kind == tree.Mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts(all))...)
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem.IsConfigured())
 	}

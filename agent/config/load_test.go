@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -361,8 +362,8 @@ func TestDefaultsStayInTheirFile(t *testing.T) {
 
 func TestSecretBlocksReplaceEachOther(t *testing.T) {
 	d := merged(
-		&Node{Kind: Mapping, Entries: []Entry{{"value", Pos{}, &Node{Text: "inherited"}}}},
-		&Node{Kind: Mapping, Entries: []Entry{{"fromEnvVar", Pos{}, &Node{Text: "OWN"}}}},
+		&tree.Node{Kind: tree.Mapping, Entries: []tree.Entry{{Key: "value", Pos: tree.Pos{}, Value: &tree.Node{Text: "inherited"}}}},
+		&tree.Node{Kind: tree.Mapping, Entries: []tree.Entry{{Key: "fromEnvVar", Pos: tree.Pos{}, Value: &tree.Node{Text: "OWN"}}}},
 		secret("password"))
 	if got := secretOf(d); got != (Secret{FromEnvVar: "OWN"}) {
 		t.Errorf("got %#v", got)

@@ -1,16 +1,20 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
+)
 
 // readLogging reads logLevel, logFormat and the logging section, which may be a Python dictConfig.
-func readLogging(d *decoder, top *Node) Logging {
+func readLogging(d *decoder, top *tree.Node) Logging {
 	out := Logging{Stream: "stderr"}
 	s := top.Get("logging")
 	d.decode(top, fileKeys, "", &out)
 	for _, short := range []string{"logLevel", "logFormat"} {
 		key := strings.ToLower(strings.TrimPrefix(short, "log"))
-		if n, own := top.Get(short), s.Get(key); n.Is(Scalar) && own != nil {
-			d.fail(own.Pos, "logging."+key, "logging."+key+" and "+Spell(n, short)+" are both set, the other one is in "+fileLine(n.Pos), "keep one of the two")
+		if n, own := top.Get(short), s.Get(key); n.Is(tree.Scalar) && own != nil {
+			d.fail(own.Pos, "logging."+key, "logging."+key+" and "+tree.Spell(n, short)+" are both set, the other one is in "+fileLine(n.Pos), "keep one of the two")
 		}
 	}
 	if v := s.Get("version"); v != nil {
@@ -26,7 +30,7 @@ func readLogging(d *decoder, top *Node) Logging {
 	if n := s.Get("stream"); n != nil && out.File != "" {
 		d.warn(n.Pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
 	}
-	if n := s.Get("rotation"); n.Is(Mapping) {
+	if n := s.Get("rotation"); n.Is(tree.Mapping) {
 		if out.File == "" {
 			d.warn(n.Pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
 		}
@@ -43,7 +47,7 @@ var pythonLevels = map[string]string{
 }
 
 // dictConfig applies the level and handlers of the root and yacron2 loggers, and warns about the rest.
-func (out *Logging) dictConfig(d *decoder, s, version *Node, levelSet bool) {
+func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool) {
 	const key = "logging"
 	if version.Text != "1" {
 		d.fail(version.Pos, key+".version", "logging.version must be 1, not "+quote(version.Text), "")
@@ -55,7 +59,7 @@ func (out *Logging) dictConfig(d *decoder, s, version *Node, levelSet bool) {
 	}
 	used := map[string]bool{}
 	loggers := s.Get("loggers")
-	for _, logger := range []*Node{s.Get("root"), loggers.Get("yacron2")} {
+	for _, logger := range []*tree.Node{s.Get("root"), loggers.Get("yacron2")} {
 		if n := logger.Get("level"); n != nil && !levelSet {
 			if level := pythonLevels[strings.ToUpper(n.Text)]; level != "" {
 				out.Level = level
@@ -95,7 +99,7 @@ func (out *Logging) dictConfig(d *decoder, s, version *Node, levelSet bool) {
 }
 
 // handler applies one handler of a dictConfig and reports whether it is supported.
-func (out *Logging) handler(d *decoder, e Entry) bool {
+func (out *Logging) handler(d *decoder, e tree.Entry) bool {
 	h := e.Value
 	class := h.Str("class")
 	switch class {

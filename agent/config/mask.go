@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -31,7 +32,7 @@ func (f *field) showsNames() bool { return f != nil && !f.secret() }
 
 // child returns the field of a key or an HCL block below f, or below an element if f is a list. It returns nil if the
 // schema has no such key. f may be nil.
-func (f *field) child(name string, d Dialect) *field {
+func (f *field) child(name string, d tree.Dialect) *field {
 	switch {
 	case f == nil, f.kind == anyKind:
 		return f
@@ -50,7 +51,7 @@ func (f *field) child(name string, d Dialect) *field {
 	}
 	for _, k := range f.compound().writable() {
 		matchesInHCL := k.hclName == name || (k.block != "" && k.block == name)
-		if k.name == name || (d == HCL && matchesInHCL) {
+		if k.name == name || (d == tree.HCL && matchesInHCL) {
 			return k
 		}
 	}
@@ -63,7 +64,7 @@ var dagOrTaskKeys = object("", slices.Concat(dagKeys.keys, taskKeys.keys, jobKey
 // schemaNames returns the names of all keys of the schema, in YAML and HCL. These names may be quoted anywhere.
 var schemaNames = sync.OnceValue(func() map[string]bool {
 	names := map[string]bool{}
-	fileKeys.visit(YAML, "", func(_ string, k *field) { names[k.name], names[k.hclName] = true, true })
+	fileKeys.visit(tree.YAML, "", func(_ string, k *field) { names[k.name], names[k.hclName] = true, true })
 	return names
 })
 
@@ -90,7 +91,7 @@ func credentialAt(value string) int {
 type span struct{ from, to int }
 
 // hiddenFrom returns the hidden parts of a YAML or HCL file that end after an offset.
-func hiddenFrom(src *Source, offset int) []span {
+func hiddenFrom(src *tree.Source, offset int) []span {
 	s := infoOf(src)
 	if !s.scanned {
 		s.hidden = hiddenSpans(string(src.Text), src.Dialect)
@@ -101,16 +102,16 @@ func hiddenFrom(src *Source, offset int) []span {
 }
 
 // hides reports whether any text between two offsets of a YAML or HCL file may be a secret.
-func hides(s *Source, from, to int) bool {
+func hides(s *tree.Source, from, to int) bool {
 	spans := hiddenFrom(s, from)
 	return len(spans) > 0 && spans[0].from < to
 }
 
 // maskedLine returns a line in which possible secrets are replaced, and the new index of the character at caret.
-func maskedLine(s *Source, line, caret int) ([]rune, int) {
+func maskedLine(s *tree.Source, line, caret int) ([]rune, int) {
 	text := s.Line(line)
 	var spans []span
-	if s.Dialect == Crontab {
+	if s.Dialect == tree.Crontab {
 		if short := shownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
 			text = short
 			caret = min(caret, utf8.RuneCountInString(short)-1)

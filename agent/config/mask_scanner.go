@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -13,7 +14,7 @@ import (
 // the structure of a file, the following keys are unknown to it, so it hides their values.
 type maskScanner struct {
 	text    string
-	dialect Dialect
+	dialect tree.Dialect
 
 	at                 int // the offset of the next token
 	lineStart, lineEnd int
@@ -39,10 +40,10 @@ var (
 )
 
 // hiddenSpans returns the parts of a YAML or HCL file that may be secret.
-func hiddenSpans(text string, d Dialect) []span {
+func hiddenSpans(text string, d tree.Dialect) []span {
 	s := &maskScanner{text: text, dialect: d, lineEnd: -1, levels: []nesting{{field: fileKeys, column: -1}}}
 	for s.nextLine() {
-		if d == HCL {
+		if d == tree.HCL {
 			s.endEntry()
 		}
 		for s.skipSpace(); s.at < s.lineEnd; s.skipSpace() {
@@ -75,7 +76,7 @@ func (s *maskScanner) pop()          { s.levels = s.levels[:len(s.levels)-1] }
 func (s *maskScanner) skipSpace()    { s.at = s.lineEnd - len(strings.TrimLeft(s.rest(), " \t")) }
 
 // indented reports whether indentation determines the structure here, as in YAML outside of brackets.
-func (s *maskScanner) indented() bool { return s.dialect == YAML && s.brackets == 0 }
+func (s *maskScanner) indented() bool { return s.dialect == tree.YAML && s.brackets == 0 }
 
 // hide advances to an offset, and hides the skipped text.
 func (s *maskScanner) hide(to int) {
@@ -103,7 +104,7 @@ func (s *maskScanner) endEntry() {
 // token reads one comment, punctuation mark, key or value.
 func (s *maskScanner) token() {
 	rest := s.rest()
-	isComment := rest[0] == '#' || (s.dialect == HCL && strings.HasPrefix(rest, "//"))
+	isComment := rest[0] == '#' || (s.dialect == tree.HCL && strings.HasPrefix(rest, "//"))
 	if isComment {
 		s.at = s.lineEnd - len(strings.TrimLeft(rest, "#/ "))
 		s.hide(s.lineEnd)
@@ -137,7 +138,7 @@ func (s *maskScanner) token() {
 	case c == ',' && s.brackets > 0:
 		s.endEntry()
 		s.at++
-	case c == '&' && s.dialect == YAML: // an anchor, or a password that begins like one
+	case c == '&' && s.dialect == tree.YAML: // an anchor, or a password that begins like one
 		s.pass(s.at+indexOrEnd(rest, " \t"), s.top().field.showsNames())
 	case !s.key():
 		s.value()
@@ -164,7 +165,7 @@ func (s *maskScanner) valueField() *field {
 // of a mapping are the names of the variables. The same holds for jobs.
 func (s *maskScanner) listField() *field {
 	f := s.valueField()
-	if f != nil && (f.keyed || f.pairs && s.dialect == YAML) {
+	if f != nil && (f.keyed || f.pairs && s.dialect == tree.YAML) {
 		return f.elem
 	}
 	return f
@@ -197,7 +198,7 @@ func (s *maskScanner) key() bool {
 		return false
 	}
 
-	inHCL := s.dialect == HCL
+	inHCL := s.dialect == tree.HCL
 	opensBodyOrLabel := after[0] == '{' || after[0] == '"'
 	block := inHCL && !quoted && opensBodyOrLabel
 	spaceFollows := len(after) == 1 || after[1] == ' ' || after[1] == '\t'
@@ -245,7 +246,7 @@ func (s *maskScanner) value() {
 		return
 	}
 	s.endValue()
-	switch inHCL := s.dialect == HCL; {
+	switch inHCL := s.dialect == tree.HCL; {
 	case length > 0:
 		s.scalar(length, shown)
 		if indexOrEnd(s.rest(), " \t,}]") > 0 { // A quote is missing or extra, so the rest of the line cannot be read.

@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 const (
@@ -23,8 +25,8 @@ const (
 )
 
 // estimateJobs returns roughly how many jobs are written in a file that has not been parsed yet.
-func estimateJobs(src *Source) int {
-	if src.Dialect == Crontab {
+func estimateJobs(src *tree.Source) int {
+	if src.Dialect == tree.Crontab {
 		return bytes.Count(src.Text, []byte("\n"))
 	}
 	return bytes.Count(src.Text, []byte("schedule"))
@@ -32,7 +34,7 @@ func estimateJobs(src *Source) int {
 
 // checkMemory rejects a file if a number of jobs need more memory than this process can get. Without
 // that, the kernel or the Go runtime would end the process, without a message for users.
-func checkMemory(out *collector, src *Source, jobs int, perJob int64) {
+func checkMemory(out *collector, src *tree.Source, jobs int, perJob int64) {
 	if jobs <= minCheckedJobs {
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // This file translates keys of yacron2 1.2.10 and its successor, cronstable, and gives hints for
@@ -75,14 +77,14 @@ var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "norm
 
 // convertPriority returns a job or defaults with priority written as nice. An unknown priority, or
 // one beside nice, stays and is reported by the checks.
-func convertPriority(job *Node) *Node {
+func convertPriority(job *tree.Node) *tree.Node {
 	nice, known := niceOfPriority[job.Str("priority")]
 	if !known || job.Get("nice") != nil {
 		return job
 	}
 	out := job.Clone() // anchors may share the node
 	e := out.Find("priority")
-	*e = TextEntry("nice", e.Value.Pos, nice)
+	*e = tree.TextEntry("nice", e.Value.Pos, nice)
 	return out
 }
 
@@ -91,13 +93,13 @@ var stateKeys = object("state", text("path").need())
 
 // convertTokens returns a web section whose authTokens are written as tokens. What has another
 // form than that of authTokens stays as it is, and is reported by the checks.
-func convertTokens(web *Node) *Node {
+func convertTokens(web *tree.Node) *tree.Node {
 	theirs := web.Get("authTokens")
-	if !theirs.Is(List) || web.Get("tokens") != nil {
+	if !theirs.Is(tree.List) || web.Get("tokens") != nil {
 		return web
 	}
 	out := web.Clone() // anchors may share the node
-	tokens := &Node{Kind: List, Pos: theirs.Pos}
+	tokens := &tree.Node{Kind: tree.List, Pos: theirs.Pos}
 	labels := map[string]bool{}
 	for i, item := range theirs.Items {
 		tokens.Items = append(tokens.Items, convertToken(item, i, labels))
@@ -107,31 +109,31 @@ func convertTokens(web *Node) *Node {
 	return out
 }
 
-func convertToken(theirs *Node, index int, labels map[string]bool) *Node {
-	if theirs.Kind != Mapping {
+func convertToken(theirs *tree.Node, index int, labels map[string]bool) *tree.Node {
+	if theirs.Kind != tree.Mapping {
 		return theirs
 	}
-	own := MappingOf(theirs.Pos)
+	own := tree.MappingOf(theirs.Pos)
 	name := "authTokens[" + strconv.Itoa(index) + "]"
 	for _, e := range theirs.Entries {
 		switch {
-		case e.Key == "label" && e.Value.Kind == Scalar:
+		case e.Key == "label" && e.Value.Kind == tree.Scalar:
 			if !labels[e.Value.Text] { // cronstable allows duplicate labels
 				name = e.Value.Text
 			}
 		case e.Key == "scopes" && convertScope(e.Value) != "":
-			own.Entries = append(own.Entries, TextEntry("scope", e.Value.Pos, string(convertScope(e.Value))))
+			own.Entries = append(own.Entries, tree.TextEntry("scope", e.Value.Pos, string(convertScope(e.Value))))
 		default:
 			own.Entries = append(own.Entries, e)
 		}
 	}
 	labels[name] = true
-	own.Entries = append(own.Entries, TextEntry("name", theirs.Pos, name))
+	own.Entries = append(own.Entries, tree.TextEntry("name", theirs.Pos, name))
 	return own
 }
 
 // convertScope converts a list of cronstable scopes. It returns "" if the list is invalid.
-func convertScope(theirs *Node) Scope {
+func convertScope(theirs *tree.Node) Scope {
 	highest := 0
 	for _, item := range theirs.Items {
 		i := slices.Index([]string{"view", "approve", "control"}, item.Text)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -38,7 +39,7 @@ func (b *Bundle) firstSettingAfter(release string) string {
 }
 
 // noteSetting records that a file uses a key or a form which has appeared in the release since. since may be "".
-func (c *collector) noteSetting(name string, at Pos, since string) {
+func (c *collector) noteSetting(name string, at tree.Pos, since string) {
 	if c.newSetting == "" && version.Before(c.olderRelease, since) {
 		c.newSetting = name + " (" + fileLine(at) + ")"
 	}

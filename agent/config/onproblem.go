@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -25,13 +26,13 @@ func (p *OnProblem) IsConfigured() bool { return p != nil && !p.IsDefault }
 
 // readAlerts reads onProblem and heartbeat, or sets the default of onProblem. Workers have no default, and do not use
 // applied sections, because the voters cover their hosts. The role has been read.
-func (l *loader) readAlerts(all *Node) {
+func (l *loader) readAlerts(all *tree.Node) {
 	cfg := l.cfg
 	cfg.HasSendmail = l.host.HasSendmail()
 	isWorker := cfg.Role.Worker || cfg.Confined
 	cfg.Alerts = l.describeAlerts(all)
 	if isWorker {
-		all.Entries = slices.DeleteFunc(all.Entries, func(e Entry) bool { return slices.Contains(alertKeys, e.Key) && isApplied(&e) })
+		all.Entries = slices.DeleteFunc(all.Entries, func(e tree.Entry) bool { return slices.Contains(alertKeys, e.Key) && isApplied(&e) })
 	}
 	l.readAlertSections(all)
 	if !isWorker {
@@ -44,7 +45,7 @@ func (l *loader) readAlerts(all *Node) {
 }
 
 // readAlertSections reads the sections onProblem and heartbeat that are among the top-level keys.
-func (l *loader) readAlertSections(all *Node) {
+func (l *loader) readAlertSections(all *tree.Node) {
 	cfg := l.cfg
 	if e := all.Find("onProblem"); e != nil {
 		cfg.OnProblem = readOnProblem(l.decoder, e.Value)
@@ -76,8 +77,8 @@ type Heartbeat struct {
 }
 
 // readHeartbeat reads the section. It returns nil if there is no URL.
-func readHeartbeat(d *decoder, all *Node) *Heartbeat {
-	return receiver(d, all, fileKeys, "heartbeat", func(_ string, n *Node, h *Heartbeat) {
+func readHeartbeat(d *decoder, all *tree.Node) *Heartbeat {
+	return receiver(d, all, fileKeys, "heartbeat", func(_ string, n *tree.Node, h *Heartbeat) {
 		h.RequireReceiver = h.RequireDelivery
 		h.RequireDelivery = h.RequireDelivery || n.Get("requireDelivery") == nil
 	})
@@ -86,8 +87,8 @@ func readHeartbeat(d *decoder, all *Node) *Heartbeat {
 const addReceiverHint = "set notify to a URL, or to receivers such as slack or mail"
 
 // readOnProblem reads the section. It returns nil if there are no receivers.
-func readOnProblem(d *decoder, section *Node) *OnProblem {
-	if !section.Is(Mapping) {
+func readOnProblem(d *decoder, section *tree.Node) *OnProblem {
+	if !section.Is(tree.Mapping) {
 		return nil
 	}
 	p := decoded[OnProblem](d, section, fileKeys.key("onProblem"), "onProblem.")
@@ -99,19 +100,19 @@ func readOnProblem(d *decoder, section *Node) *OnProblem {
 	case len(section.Entries) == 0: // the default mail is turned off on purpose
 	case d.ErrorCount() > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
-		d.fail(section.Pos, "onProblem.report", "routes require a receiver in "+Spell(section, "onProblem")+".notify",
+		d.fail(section.Pos, "onProblem.report", "routes require a receiver in "+tree.Spell(section, "onProblem")+".notify",
 			"add a receiver there for the problems of hosts and of jobs that match no route")
 	default:
-		d.warn(section.Pos, "onProblem", Spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
+		d.warn(section.Pos, "onProblem", tree.Spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
 	}
 	return nil
 }
 
 // noteCrontabDefaults says that the defaults in the file with the crontabs section do not apply to its entries. Only
 // their mail server is used for those. With onProblem, the entries need no hooks.
-func noteCrontabDefaults(c *collector, defaults *Node, hasOnProblem bool) {
-	notMail := func(receiver Entry) bool { return receiver.Key != "mail" && receiver.Key != "group" }
-	var unused []Entry
+func noteCrontabDefaults(c *collector, defaults *tree.Node, hasOnProblem bool) {
+	notMail := func(receiver tree.Entry) bool { return receiver.Key != "mail" && receiver.Key != "group" }
+	var unused []tree.Entry
 	for _, e := range defaults.Members() {
 		receivers := e.Value.Get("report")
 		if receivers == nil || !hasOnProblem && slices.ContainsFunc(receivers.Members(), notMail) {
@@ -125,15 +126,15 @@ func noteCrontabDefaults(c *collector, defaults *Node, hasOnProblem bool) {
 	if !hasOnProblem {
 		hint = "to be notified of problems with any job or crontab entry, set notify at the top level"
 	}
-	keys := lists.Map(unused, func(e Entry) string { return Spell(e.Value, e.Key) })
+	keys := lists.Map(unused, func(e tree.Entry) string { return tree.Spell(e.Value, e.Key) })
 	c.note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
 }
 
 // warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.
-func (l *loader) warnOfClusterReports(all *Node) {
+func (l *loader) warnOfClusterReports(all *tree.Node) {
 	for _, key := range alertKeys {
 		if e := all.Find(key); e != nil && l.cfg.Confined {
-			l.warn(e.Pos, key, "a confined worker does not send "+Spell(e.Value, key), "set this key on the voters, which also cover this host")
+			l.warn(e.Pos, key, "a confined worker does not send "+tree.Spell(e.Value, key), "set this key on the voters, which also cover this host")
 		}
 	}
 }

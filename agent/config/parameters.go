@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -22,7 +23,7 @@ func (b *jobBuilder) parameters() {
 	known := map[string]bool{}
 	for _, item := range items {
 		name := item.Get("name")
-		if !name.Is(Scalar) {
+		if !name.Is(tree.Scalar) {
 			continue // reported by the checker
 		}
 		p := jobspec.Parameter{Name: name.Text, Default: item.Str("default"), Description: item.Str("description"), Secrecy: secrecy[name.Text]}
@@ -35,18 +36,18 @@ func (b *jobBuilder) parameters() {
 			continue
 		}
 		p.Values = append(p.Values, texts(item.Get("values").Elements())...)
-		if v := item.Get("pattern"); v.Is(Scalar) {
+		if v := item.Get("pattern"); v.Is(tree.Scalar) {
 			var err error
 			if p.Pattern, err = jobspec.WholeMatch(v.Text); err != nil {
 				b.fail(v.Pos, "parameters.pattern", quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
 		}
-		if v := item.Get("from"); v.Is(Scalar) {
+		if v := item.Get("from"); v.Is(tree.Scalar) {
 			p.From = v.Text
 			b.rememberSource(p.Name, v)
 		}
-		if v := item.Get("required"); v.Is(Scalar) {
+		if v := item.Get("required"); v.Is(tree.Scalar) {
 			b.requiredParameter(&p, v)
 		}
 		if v := item.Get("default"); v != nil {
@@ -75,7 +76,7 @@ func (b *jobBuilder) parameters() {
 }
 
 // noteInvalidEmptyValue notes a parameter without a default if a run can get an empty value that the parameter forbids.
-func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at Pos) {
+func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at tree.Pos) {
 	err := p.Check("")
 	if err == nil || p.NeedsValue() || !b.startsByItself() {
 		return
@@ -91,18 +92,18 @@ func (b *jobBuilder) startsByItself() bool {
 }
 
 // rememberSource keeps the key "from" of a parameter for checkSources.
-func (b *jobBuilder) rememberSource(parameter string, n *Node) {
+func (b *jobBuilder) rememberSource(parameter string, n *tree.Node) {
 	if n.Blank() {
 		b.fail(n.Pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
 	}
 	if b.rawJob.sources == nil {
-		b.rawJob.sources = make(map[string]*Node)
+		b.rawJob.sources = make(map[string]*tree.Node)
 	}
 	b.rawJob.sources[parameter] = n
 }
 
 // requiredParameter checks that a user or an earlier job can supply a required parameter.
-func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *Node) {
+func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *tree.Node) {
 	boolOf(n, &p.Required)
 	j := b.job
 	isManual := !j.IsStep() && (j.Schedule == nil || j.Schedule.Manual() || j.ScheduleText == manualOnly)

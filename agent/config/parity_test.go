@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // hclWriter formats a tree as HCL: blocks where the schema has them, and otherwise attributes. Every
@@ -48,9 +50,9 @@ func hclString(s string) string {
 }
 
 // value formats a value as an expression.
-func (w *hclWriter) value(n *Node, f *field) string {
+func (w *hclWriter) value(n *tree.Node, f *field) string {
 	switch n.Kind {
-	case List:
+	case tree.List:
 		var items []string
 		elem := freeValue
 		for _, form := range []*field{f, f.other} {
@@ -62,7 +64,7 @@ func (w *hclWriter) value(n *Node, f *field) string {
 			items = append(items, w.value(item, elem))
 		}
 		return "[" + strings.Join(items, ", ") + "]"
-	case Mapping:
+	case tree.Mapping:
 		var items []string
 		for _, e := range n.Entries {
 			name, k := hclString(e.Key), f.compound().key(e.Key)
@@ -79,18 +81,18 @@ func (w *hclWriter) value(n *Node, f *field) string {
 }
 
 // body formats the keys of a mapping.
-func (w *hclWriter) body(n *Node, f *field, without string) {
+func (w *hclWriter) body(n *tree.Node, f *field, without string) {
 	for _, e := range n.Entries {
 		k := f.key(e.Key)
 		switch {
 		case e.Key == without:
 		case k == nil:
 			w.line(e.Key + " = " + w.value(e.Value, cmp.Or(f.elem, freeValue)))
-		case k.keyed && e.Value.Kind == Mapping:
+		case k.keyed && e.Value.Kind == tree.Mapping:
 			for _, job := range e.Value.Entries {
 				w.block(k.block+" "+hclString(job.Key), job.Value, k.elem, "")
 			}
-		case k.block != "" && k.label != "" && e.Value.Kind == List && len(e.Value.Items) > 0:
+		case k.block != "" && k.label != "" && e.Value.Kind == tree.List && len(e.Value.Items) > 0:
 			for _, item := range e.Value.Items {
 				w.block(k.block+" "+hclString(item.Get(k.label).Text), item, k.elem, k.label)
 			}
@@ -116,9 +118,9 @@ func (w *hclWriter) body(n *Node, f *field, without string) {
 			w.line(k.hclName + " = env(" + hclString(e.Value.Get("fromEnvVar").Text) + ")")
 		case k.kind == secretKind && e.Value.Get("fromFile") != nil && len(e.Value.Entries) == 1:
 			w.line(k.hclName + " = file(" + hclString(e.Value.Get("fromFile").Text) + ")")
-		case k.block != "" && e.Value.Kind == Mapping && k.kind == eitherKind:
+		case k.block != "" && e.Value.Kind == tree.Mapping && k.kind == eitherKind:
 			w.block(k.block, e.Value, k.other, "")
-		case k.block != "" && e.Value.Kind == Mapping:
+		case k.block != "" && e.Value.Kind == tree.Mapping:
 			w.block(k.block, e.Value, k, "")
 		default:
 			w.line(k.hclName + " = " + w.value(e.Value, k))
@@ -126,7 +128,7 @@ func (w *hclWriter) body(n *Node, f *field, without string) {
 	}
 }
 
-func (w *hclWriter) block(head string, n *Node, f *field, without string) {
+func (w *hclWriter) block(head string, n *tree.Node, f *field, without string) {
 	w.line(head + " {")
 	w.depth++
 	w.body(n, f, without)
@@ -138,9 +140,9 @@ func (w *hclWriter) block(head string, n *Node, f *field, without string) {
 func TestParity(t *testing.T) {
 	count := 0
 	check := func(t *testing.T, name, text string, others []goldenFile) {
-		src := &Source{Name: name, Text: []byte(text)}
+		src := &tree.Source{Name: name, Text: []byte(text)}
 		root, problems := parseYAML(src)
-		if root == nil || len(problems) > 0 || root.Kind != Mapping {
+		if root == nil || len(problems) > 0 || root.Kind != tree.Mapping {
 			return
 		}
 		host := testHost{root: true}
@@ -148,7 +150,7 @@ func TestParity(t *testing.T) {
 		if fromYAML == nil {
 			return
 		}
-		plain := &Node{Kind: Mapping}
+		plain := &tree.Node{Kind: tree.Mapping}
 		for _, e := range root.Entries {
 			if !strings.HasPrefix(e.Key, "x-") {
 				plain.Entries = append(plain.Entries, e)

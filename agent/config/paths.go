@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -15,7 +16,7 @@ import (
 // unusable path is only a warning, and a missing one only a note.
 
 // dataDir returns the agent's data directory, or "" if it has none. top has the top-level keys.
-func (l *loader) dataDir(top *Node) string {
+func (l *loader) dataDir(top *tree.Node) string {
 	if top.Find("dataDir") == nil {
 		return cmp.Or(l.sources.DataDir, l.sources.DefaultDataDir)
 	}
@@ -28,7 +29,7 @@ func (l *loader) inMemory() bool { return l.cfg.InMemory && l.sources.DataDir ==
 const needsDataDirHint = `remove dataDir: "", or name a directory`
 
 // checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
-func (l *loader) checkDataDir(top *Node) {
+func (l *loader) checkDataDir(top *tree.Node) {
 	key := "advertise"
 	if l.cfg.Confined {
 		key = "confined"
@@ -46,7 +47,7 @@ func (l *loader) checkDataDir(top *Node) {
 }
 
 // checkLogFile warns if the agent cannot create its log file. section is the value of logging, or nil.
-func (l *loader) checkLogFile(section *Node) {
+func (l *loader) checkLogFile(section *tree.Node) {
 	path := l.cfg.Logging.File
 	if path == "" {
 		return
@@ -68,7 +69,7 @@ const (
 )
 
 // checkSocket warns if the API cannot listen on a path.
-func (d *decoder) checkSocket(n *Node, key, path string) {
+func (d *decoder) checkSocket(n *tree.Node, key, path string) {
 	if len(path) > maxSocketPath || len(filepath.Dir(path)) > maxSocketDir {
 		hint := fmt.Sprintf("use a path of at most %d bytes, with a directory part of at most %d bytes", maxSocketPath, maxSocketDir)
 		d.warn(n.Pos, key, "this path is too long for a socket", hint)

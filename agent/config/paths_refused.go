@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -18,7 +19,7 @@ import (
 type pathChecker struct {
 	*loader
 	variables memo[variableFile, string]
-	visited   map[*Node]bool // by checkReportSecret, because many jobs share their defaults
+	visited   map[*tree.Node]bool // by checkReportSecret, because many jobs share their defaults
 }
 
 // variableFile is the file of a variable, with the account that decides which links are followed.
@@ -28,8 +29,8 @@ type variableFile struct {
 }
 
 // checkPaths checks the paths of a configuration without errors. top has the top-level keys.
-func (l *loader) checkPaths(top *Node, jobs []rawJob) {
-	c := pathChecker{loader: l, visited: map[*Node]bool{}}
+func (l *loader) checkPaths(top *tree.Node, jobs []rawJob) {
+	c := pathChecker{loader: l, visited: map[*tree.Node]bool{}}
 	c.checkAgent(top)
 	for _, r := range jobs {
 		if r.job.Enabled && !r.job.Excluded && !r.job.Approval {
@@ -40,14 +41,14 @@ func (l *loader) checkPaths(top *Node, jobs []rawJob) {
 
 // refused warns of an error, which may be nil. A missing or inaccessible path does not count, because the
 // configuration may be meant for another machine or account.
-func (c *pathChecker) refused(n *Node, key, effect string, err error) {
+func (c *pathChecker) refused(n *tree.Node, key, effect string, err error) {
 	if n == nil || err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return
 	}
 	c.warn(n.Pos, key, effect+": "+err.Error(), "")
 }
 
-func (c *pathChecker) checkAgent(top *Node) {
+func (c *pathChecker) checkAgent(top *tree.Node) {
 	const noStart = "the agent does not start"
 	if dir := c.cfg.DataDir; dir != "" {
 		if err := safefile.CheckDir(dir); !errors.Is(err, syscall.ENOTDIR) { // checkDataDir has that one
@@ -60,15 +61,15 @@ func (c *pathChecker) checkAgent(top *Node) {
 		c.refused(cmp.Or(section.Get("file"), section), "logging.file", noStart, cmp.Or(safefile.Check(path), err))
 	}
 	c.refused(top.Get("web").Get("listen"), "web.listen", "the API cannot listen", c.cfg.Web.CheckSocketDirs())
-	for _, receivers := range []*Node{top.Get("onProblem"), top.Get("heartbeat"), top.Get("cluster").Get("onTrouble")} {
+	for _, receivers := range []*tree.Node{top.Get("onProblem"), top.Get("heartbeat"), top.Get("cluster").Get("onTrouble")} {
 		receivers.Each(c.checkReportSecret)
 	}
 }
 
 // checkReportSecret warns if a value is the secret of a receiver, behind a link that root does not follow. It returns
 // whether the values below it need the check.
-func (c *pathChecker) checkReportSecret(n *Node) bool {
-	if n.Kind == Scalar || c.visited[n] {
+func (c *pathChecker) checkReportSecret(n *tree.Node) bool {
+	if n.Kind == tree.Scalar || c.visited[n] {
 		return false
 	}
 	c.visited[n] = true
@@ -98,7 +99,7 @@ func (w *Web) CheckSocketDirs() error {
 }
 
 // checkJob checks one job. keys are its own and its defaults.
-func (c *pathChecker) checkJob(j *jobspec.Job, keys *Node) {
+func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
 	c.inJob = j.Name
 	defer func() { c.inJob = "" }()
 	const noStart = "the job cannot start"

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -10,7 +11,7 @@ var pollKeys = jobKeys.key("poll")
 // poll reads the key "poll", which takes the place of any retries from the defaults.
 func (b *jobBuilder) poll() {
 	n := b.own.Get("poll")
-	if !n.Is(Mapping) {
+	if !n.Is(tree.Mapping) {
 		return
 	}
 	p := &jobspec.Poll{Codes: []int{1}}
@@ -25,7 +26,7 @@ func (b *jobBuilder) poll() {
 	case ownRetry != nil && (b.job.DAG == "" || b.job.Retry.Maximum != 0): // Each task of a DAG gets this key.
 		key := "onFailure.retry"
 		if ownRetry.IsShort() {
-			key = Spell(ownRetry, "retry")
+			key = tree.Spell(ownRetry, "retry")
 		}
 		b.fail(n.Pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
 	case p.For < p.Every:

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -56,6 +57,6 @@ func (b *jobBuilder) namesWithoutEnvFile() {
 
 // variableList holds the entries of the key environment, and their names.
 type variableList struct {
-	items []*Node
+	items []*tree.Node
 	vars  []jobspec.EnvVar
 }

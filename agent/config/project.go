@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // ErrProject means that some files would replace the jobs of another project.
@@ -10,7 +12,7 @@ var ErrProject = errors.New("the applied jobs belong to another project")
 
 // setProject reads the key project. A host ignores it in its own files, so that all commands can read a directory
 // for apply.
-func (r *fileReader) setProject(n *Node) {
+func (r *fileReader) setProject(n *tree.Node) {
 	switch {
 	case !clusterID().MatchString(n.Text):
 		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // Proxy is a reverse proxy that signs users in, and names them and their groups in headers.
@@ -27,18 +29,18 @@ type ProxyGroup struct {
 func (w *Web) Closed() bool { return len(w.Tokens) > 0 || w.Proxy != nil }
 
 // readProxy returns web.proxy, or nil without one.
-func readProxy(d *decoder, n *Node) *Proxy {
-	if !n.Is(Mapping) {
+func readProxy(d *decoder, n *tree.Node) *Proxy {
+	if !n.Is(tree.Mapping) {
 		return nil
 	}
 	p := decoded[Proxy](d, n, webKeys.key("proxy"), "web.proxy.")
-	if secret := n.Get("secret"); secret.Is(Mapping) {
+	if secret := n.Get("secret"); secret.Is(tree.Mapping) {
 		tokenWarning(d, secret, "web.proxy.secret", "the secret of the proxy")
 	}
 	for _, key := range []string{"userHeader", "groupsHeader"} {
 		header := n.Get(key)
 		switch {
-		case !header.Is(Scalar):
+		case !header.Is(tree.Scalar):
 		case !httpguts.ValidHeaderFieldName(header.Text):
 			d.fail(header.Pos, "web.proxy."+key, quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
 		case strings.EqualFold(header.Text, "Authorization"):
@@ -46,11 +48,11 @@ func readProxy(d *decoder, n *Node) *Proxy {
 		}
 	}
 	groups := n.Get("groups")
-	if groups.Is(List) && len(groups.Items) == 0 {
+	if groups.Is(tree.List) && len(groups.Items) == 0 {
 		d.fail(groups.Pos, "web.proxy.groups", "groups is an empty list, so no user can sign in", "add a group with its name and scope")
 	}
 	for i, item := range groups.Elements() {
-		if item.Kind == Mapping {
+		if item.Kind == tree.Mapping {
 			p.readGroup(d, item, "web.proxy.groups["+strconv.Itoa(i)+"]")
 		}
 	}
@@ -58,15 +60,15 @@ func readProxy(d *decoder, n *Node) *Proxy {
 }
 
 // readGroup adds an entry of groups. It refuses a name that no header could match.
-func (p *Proxy) readGroup(d *decoder, n *Node, key string) {
+func (p *Proxy) readGroup(d *decoder, n *tree.Node, key string) {
 	name := n.Get("name")
 	switch {
-	case !name.Is(Scalar):
+	case !name.Is(tree.Scalar):
 	case name.Text == "" || name.Text != strings.TrimSpace(name.Text):
 		d.fail(name.Pos, key+".name", quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
 	case strings.Contains(name.Text, p.GroupsSeparator):
 		d.fail(name.Pos, key+".name", "the group "+quote(name.Text)+" contains the separator "+quote(p.GroupsSeparator),
-			"write one entry for each group, or set another "+Spell(n, "groupsSeparator"))
+			"write one entry for each group, or set another "+tree.Spell(n, "groupsSeparator"))
 	}
 	jobs := tokenJobs(d.collector, n.Get("jobs"), key+".jobs")
 	p.Groups = append(p.Groups, ProxyGroup{Name: n.Str("name"), Scope: Scope(n.Str("scope")), Jobs: jobs})

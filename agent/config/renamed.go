@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -11,7 +12,7 @@ import (
 
 // checkRenames checks that each former name is free, and that only one job claims it.
 func (jr *jobReader) checkRenames(raw []rawJob, byName map[string]*rawJob) {
-	claimed := make(map[string]*Node)
+	claimed := make(map[string]*tree.Node)
 	for _, r := range raw {
 		former := r.job.RenamedFrom
 		if former == "" {
@@ -23,9 +24,9 @@ func (jr *jobReader) checkRenames(raw []rawJob, byName map[string]*rawJob) {
 		}
 		switch other := byName[former]; {
 		case former == r.job.Name:
-			refuse(Spell(n, "renamedFrom")+" is the job's present name", "write the name that the job had before, or remove the key")
+			refuse(tree.Spell(n, "renamedFrom")+" is the job's present name", "write the name that the job had before, or remove the key")
 		case other != nil:
-			refuse("the job "+quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+Spell(n, "renamedFrom"))
+			refuse("the job "+quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+tree.Spell(n, "renamedFrom"))
 		case claimed[former] != nil:
 			refuse("a different job is already renamed from "+quote(former)+" at "+fileLine(claimed[former].Pos), "keep the key in only one of the jobs")
 		default:

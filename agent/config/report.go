@@ -11,11 +11,12 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // hooks reads the receivers of the hook with the path key. It returns nil if there are none.
-func (d *decoder) hooks(key string, n *Node) *report.Hooks {
+func (d *decoder) hooks(key string, n *tree.Node) *report.Hooks {
 	r := n.Get("report")
 	if r == nil {
 		return nil
@@ -24,7 +25,7 @@ func (d *decoder) hooks(key string, n *Node) *report.Hooks {
 }
 
 // receivers reads the value of report. key is its path, with a trailing dot.
-func (d *decoder) receivers(key string, r *Node) *report.Hooks {
+func (d *decoder) receivers(key string, r *tree.Node) *report.Hooks {
 	h := report.Hooks{
 		URLs:      d.urls(key+"urls", r.Get("urls")),
 		Mail:      d.mail(r, key+"mail"),
@@ -47,9 +48,9 @@ func (d *decoder) receivers(key string, r *Node) *report.Hooks {
 // receiver decodes the receiver with the path key, and checks its secrets. parent is the mapping that
 // contains it, and schema that of parent. check, unless nil, applies the receiver's own rules. The result
 // is nil if the receiver is absent, or if its first key is a secret that is not set.
-func receiver[T any](d *decoder, parent *Node, schema *field, key string, check func(key string, n *Node, r *T)) *T {
+func receiver[T any](d *decoder, parent *tree.Node, schema *field, key string, check func(key string, n *tree.Node, r *T)) *T {
 	n, f := parent.Get(lastKey(key)), schema.key(lastKey(key))
-	if !n.Is(Mapping) {
+	if !n.Is(tree.Mapping) {
 		return nil
 	}
 	r := decoded[T](d, n, f, key+".")
@@ -83,19 +84,19 @@ func isHTTP(address string) bool {
 }
 
 // template reads a template, and checks it if the decoder has a function for that.
-func (d *decoder) template(key string, n *Node) *string {
-	if n.Kind != Scalar || d.checkTemplate == nil {
+func (d *decoder) template(key string, n *tree.Node) *string {
+	if n.Kind != tree.Scalar || d.checkTemplate == nil {
 		return new(n.Text) // a copy, so that the job does not keep the tree in memory
 	}
 	text, err := d.templates.get(n.Text, func(text string) (*string, error) { return &text, d.checkTemplate(text) })
 	if err != nil {
-		d.fail(n.Pos, key, Spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
+		d.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
 	}
 	return text
 }
 
 // mail reads the receiver mail of a report. It returns nil without a sender or a recipient.
-func (d *decoder) mail(parent *Node, key string) *report.Mail {
+func (d *decoder) mail(parent *tree.Node, key string) *report.Mail {
 	n, m := parent.Get("mail"), receiver[report.Mail](d, parent, reportKeys, key, nil)
 	if m == nil {
 		return nil
@@ -123,8 +124,8 @@ func (d *decoder) mail(parent *Node, key string) *report.Mail {
 // sentryLevels are the levels that Sentry has.
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
-func (d *decoder) sentry(key string, n *Node, s *report.Sentry) {
-	s.OwnLevel = n.Get("level").Is(Scalar)
+func (d *decoder) sentry(key string, n *tree.Node, s *report.Sentry) {
+	s.OwnLevel = n.Get("level").Is(tree.Scalar)
 	if !slices.Contains(sentryLevels, s.Level) {
 		d.warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
@@ -151,7 +152,7 @@ func extraValue(text string) any {
 	return text
 }
 
-func (d *decoder) shellReport(parent *Node, key string) *report.Shell {
+func (d *decoder) shellReport(parent *tree.Node, key string) *report.Shell {
 	n := parent.Get("shell")
 	c := n.Get("command")
 	if c == nil {
@@ -167,9 +168,9 @@ func (d *decoder) shellReport(parent *Node, key string) *report.Shell {
 	return s
 }
 
-func (d *decoder) webhook(key string, n *Node, w *report.Webhook) {
+func (d *decoder) webhook(key string, n *tree.Node, w *report.Webhook) {
 	if !validHeader(w.Method, w.ContentType) {
-		d.fail(n.Pos, key, "method or "+Spell(n, "contentType")+" contains characters that HTTP does not allow", "")
+		d.fail(n.Pos, key, "method or "+tree.Spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
 	w.Headers = d.headers(key+".headers", n.Get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
@@ -179,14 +180,14 @@ func (d *decoder) webhook(key string, n *Node, w *report.Webhook) {
 	}
 }
 
-func (d *decoder) ntfy(key string, n *Node, t *report.Ntfy) {
+func (d *decoder) ntfy(key string, n *tree.Node, t *report.Ntfy) {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
 		d.fail(n.Get("url").Pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
 }
 
 // headers reads HTTP headers.
-func (d *decoder) headers(key string, n *Node) []Header {
+func (d *decoder) headers(key string, n *tree.Node) []Header {
 	var headers []Header
 	for _, e := range n.Members() {
 		if !validHeader(e.Key, e.Value.Text) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -11,7 +12,7 @@ import (
 const maxURLs = 10
 
 // urls reads the receivers that are given as URLs. As with other receivers, a secret without a source is ignored.
-func (d *decoder) urls(key string, n *Node) (urls []Secret) {
+func (d *decoder) urls(key string, n *tree.Node) (urls []Secret) {
 	items := n.Elements()
 	if len(items) > maxURLs {
 		d.fail(items[maxURLs].Pos, key, "a report can have at most "+strconv.Itoa(maxURLs)+" URLs", "remove some of them")
@@ -28,7 +29,7 @@ func (d *decoder) urls(key string, n *Node) (urls []Secret) {
 }
 
 // checkURL reports a URL to which nothing can be sent. A file or a variable is checked only if this host has it.
-func (d *decoder) checkURL(key string, at Pos, source Secret) {
+func (d *decoder) checkURL(key string, at tree.Pos, source Secret) {
 	isExternal := source.Value == ""
 	if isExternal && d.disk.portable {
 		return

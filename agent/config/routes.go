@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -58,7 +59,7 @@ func (p *OnProblem) Receivers(route string) *report.Hooks {
 }
 
 // readRoutes reads onProblem.routes, which may be nil.
-func readRoutes(d *decoder, n *Node) (routes []Route) {
+func readRoutes(d *decoder, n *tree.Node) (routes []Route) {
 	const key = "onProblem.routes"
 	if count := len(n.Elements()); count > maxRoutes {
 		d.fail(n.Pos, key, fmt.Sprintf("there are %d routes, but the limit is %d", count, maxRoutes), "combine routes that have the same receivers")
@@ -66,7 +67,7 @@ func readRoutes(d *decoder, n *Node) (routes []Route) {
 	}
 	for i, item := range n.Elements() {
 		name := item.Get("name")
-		if !name.Is(Scalar) || name.Bad { // the checker has reported the error
+		if !name.Is(tree.Scalar) || name.Bad { // the checker has reported the error
 			continue
 		}
 		itemKey := fmt.Sprintf("%s[%d]", key, i)
@@ -82,9 +83,9 @@ func readRoutes(d *decoder, n *Node) (routes []Route) {
 }
 
 // routeSelection reads a route without its receivers.
-func routeSelection(d *decoder, n *Node, key string) Route {
+func routeSelection(d *decoder, n *tree.Node, key string) Route {
 	jobs := n.Get("jobs")
-	if count := len(jobs.Elements()); jobs.Is(List) && (count == 0 || count > maxRouteJobs) {
+	if count := len(jobs.Elements()); jobs.Is(tree.List) && (count == 0 || count > maxRouteJobs) {
 		d.fail(jobs.Pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
 	}
 	for _, label := range n.Get("labels").Members() {
@@ -99,7 +100,7 @@ func routeSelection(d *decoder, n *Node, key string) Route {
 	return Route{Name: n.Str("name"), Selection: selection}
 }
 
-func readRoute(d *decoder, n *Node, key string) Route {
+func readRoute(d *decoder, n *tree.Node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.ErrorCount() == 0 { // after an error, the receiver may only be malformed

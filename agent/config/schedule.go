@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -37,7 +38,7 @@ func (b *jobBuilder) schedule() {
 	if n == nil || n.Bad {
 		return
 	}
-	if n.Kind != List {
+	if n.Kind != tree.List {
 		b.job.Schedule, b.job.ScheduleText = b.oneSchedule(n)
 		return
 	}
@@ -59,9 +60,9 @@ func (b *jobBuilder) schedule() {
 }
 
 // oneSchedule parses a line or a mapping, and returns its text too. It returns nil after an error.
-func (b *jobBuilder) oneSchedule(n *Node) (*schedule.Schedule, string) {
-	text, ok := n.Text, !n.Bad && n.Kind == Scalar
-	if n.Kind == Mapping {
+func (b *jobBuilder) oneSchedule(n *tree.Node) (*schedule.Schedule, string) {
+	text, ok := n.Text, !n.Bad && n.Kind == tree.Scalar
+	if n.Kind == tree.Mapping {
 		text, ok = b.scheduleLine(n)
 	}
 	if !ok {
@@ -91,7 +92,7 @@ func (b *jobBuilder) oneSchedule(n *Node) (*schedule.Schedule, string) {
 
 // warnNeverFires warns of a schedule whose firings are all in the past, or at times that do not exist in
 // its zone. A one-time schedule only gets a note, because its date passes in normal use.
-func (b *jobBuilder) warnNeverFires(n *Node, s *schedule.Schedule) {
+func (b *jobBuilder) warnNeverFires(n *tree.Node, s *schedule.Schedule) {
 	loc := b.job.Location
 	if loc == nil || !s.NeverFires(b.host.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
@@ -109,8 +110,8 @@ func (b *jobBuilder) warnNeverFires(n *Node, s *schedule.Schedule) {
 }
 
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
-func (b *jobBuilder) scheduleNotes(n *Node, fields []string) {
-	if n.Kind == Scalar && len(fields) == 7 && fields[0] != "0" {
+func (b *jobBuilder) scheduleNotes(n *tree.Node, fields []string) {
+	if n.Kind == tree.Scalar && len(fields) == 7 && fields[0] != "0" {
 		b.note(n.Pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
 	}
 	if y := n.Get("year"); y != nil {
@@ -120,9 +121,9 @@ func (b *jobBuilder) scheduleNotes(n *Node, fields []string) {
 
 // scheduleLine converts the mapping form to a line. Each value must be a single field, because others
 // would shift the following columns.
-func (b *jobBuilder) scheduleLine(n *Node) (string, bool) {
+func (b *jobBuilder) scheduleLine(n *tree.Node) (string, bool) {
 	// The checker reports unknown keys.
-	ok := !slices.ContainsFunc(n.Entries, func(e Entry) bool { return !slices.Contains(scheduleFields, e.Key) })
+	ok := !slices.ContainsFunc(n.Entries, func(e tree.Entry) bool { return !slices.Contains(scheduleFields, e.Key) })
 	fields := make([]string, 0, len(scheduleFields))
 	for _, key := range scheduleFields {
 		v := n.Get(key)
@@ -130,14 +131,14 @@ func (b *jobBuilder) scheduleLine(n *Node) (string, bool) {
 		case v == nil && (key == "second" || key == "year" && n.Get("second") == nil):
 		case v == nil:
 			fields = append(fields, "*")
-		case v.Kind != Scalar:
+		case v.Kind != tree.Scalar:
 			ok = false
 		case strings.TrimSpace(v.Text) == "":
 			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
-			b.fail(v.Pos, "schedule."+key, Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
+			b.fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
 			ok = false
 		case len(strings.Fields(v.Text)) > 1:
-			b.fail(v.Pos, "schedule."+key, Spell(n, key)+" must be a single field, not "+quote(v.Text),
+			b.fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" must be a single field, not "+quote(v.Text),
 				"separate several values with commas: "+strings.Join(strings.Fields(v.Text), ","))
 			ok = false
 		default:
@@ -151,11 +152,11 @@ func (b *jobBuilder) scheduleLine(n *Node) (string, bool) {
 const quotationMarks = `"'“”„‟‘’‚‛«»`
 
 // scheduleError reports a malformed schedule at the field that is wrong.
-func (b *jobBuilder) scheduleError(n *Node, text string, se *schedule.Error) {
+func (b *jobBuilder) scheduleError(n *tree.Node, text string, se *schedule.Error) {
 	at, key := n.At(se.Offset), "schedule"
 	message := se.Reason
 	for _, field := range scheduleFields {
-		if n.Kind == Mapping && plainWord(field) == plainWord(se.Field) {
+		if n.Kind == tree.Mapping && plainWord(field) == plainWord(se.Field) {
 			at, key = cmp.Or(n.Get(field), n).Pos, "schedule."+field
 		}
 	}
@@ -167,7 +168,7 @@ func (b *jobBuilder) scheduleError(n *Node, text string, se *schedule.Error) {
 		message = what + ": " + message
 	}
 	hint := se.Hint
-	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.Kind == Scalar {
+	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.Kind == tree.Scalar {
 		hint = "remove the quotes inside the value: write " + quote(trimmed)
 	}
 	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {

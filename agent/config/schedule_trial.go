@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -29,16 +30,16 @@ func Try(given []Given, host Host) (*jobspec.Job, Diagnostics) {
 	if l.ErrorCount() > 0 {
 		job = nil
 	}
-	return job, l.result(Pos{})
+	return job, l.result(tree.Pos{})
 }
 
 // trialJob checks the given keys and returns them as the mapping of a job.
-func trialJob(out *collector, given []Given) *Node {
-	job, fields := MappingOf(Pos{}), MappingOf(Pos{})
+func trialJob(out *collector, given []Given) *tree.Node {
+	job, fields := tree.MappingOf(tree.Pos{}), tree.MappingOf(tree.Pos{})
 	for _, g := range given {
 		// Each value is a separate source, so that an error can point into it. A schedule has no secret to scan for.
-		src := &Source{Name: g.Key, Path: g.Key, Text: []byte(g.Text), Info: &sourceInfo{scanned: true}}
-		e := TextEntry(g.Key, Pos{src, 1, 1}, g.Text)
+		src := &tree.Source{Name: g.Key, Path: g.Key, Text: []byte(g.Text), Info: &sourceInfo{scanned: true}}
+		e := tree.TextEntry(g.Key, tree.Pos{Src: src, Line: 1, Column: 1}, g.Text)
 		switch {
 		case job.Get(g.Key) != nil || fields.Get(g.Key) != nil:
 			out.fail(e.Pos, g.Key, g.Key+" is given twice", "keep one of them")
@@ -53,26 +54,26 @@ func trialJob(out *collector, given []Given) *Node {
 			job.Set(e)
 		default:
 			hint := "valid keys: " + andList(trialKeys) + ", or instead of schedule " + andList(scheduleFields)
-			out.fail(Pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
+			out.fail(tree.Pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
 	}
 	switch line := job.Get("schedule"); {
 	case line != nil && len(fields.Entries) > 0:
 		out.fail(fields.Pos, fields.Entries[0].Key, fields.Entries[0].Key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
 	case len(fields.Entries) > 0:
-		job.Set(Entry{"schedule", fields.Pos, fields})
+		job.Set(tree.Entry{Key: "schedule", Pos: fields.Pos, Value: fields})
 	case line == nil && out.ErrorCount() == 0:
-		out.fail(Pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
+		out.fail(tree.Pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
 	}
 	return job
 }
 
 // splitSchedules turns the text that the API shows for several schedules into their list.
-func splitSchedules(n *Node) *Node {
-	out, at := &Node{Kind: List, Pos: n.Pos}, n.Pos
+func splitSchedules(n *tree.Node) *tree.Node {
+	out, at := &tree.Node{Kind: tree.List, Pos: n.Pos}, n.Pos
 	for _, part := range strings.SplitN(n.Text, ";", schedule.MaxUnion+1) {
 		text := strings.TrimSpace(part)
-		out.Items = append(out.Items, &Node{Pos: at.Moved(strings.Index(part, text)), Text: text})
+		out.Items = append(out.Items, &tree.Node{Pos: at.Moved(strings.Index(part, text)), Text: text})
 		at = at.Moved(utf8.RuneCountInString(part) + 1)
 	}
 	return out

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -65,12 +66,12 @@ type field struct {
 	whole        bool // of durationKind: without fractions of a second
 	plain        bool // of secretKind: a string stands for a mapping with that value
 
-	short     []*field  // of mapKind: the short keys that a file may write as well; see shortKeys
-	long      *field    // of a short key: the key that it stands for
-	longPath  []string  // and the path of that key, from the same mapping
-	asWritten *ShortKey // and what its values have in Node.WrittenAs
-	bare      *field    // of mapKind: the key whose value may be written in place of the mapping
-	keyed     bool      // of listKind: a mapping may be written, whose keys are the labels of the elements
+	short     []*field       // of mapKind: the short keys that a file may write as well; see shortKeys
+	long      *field         // of a short key: the key that it stands for
+	longPath  []string       // and the path of that key, from the same mapping
+	asWritten *tree.ShortKey // and what its values have in Node.WrittenAs
+	bare      *field         // of mapKind: the key whose value may be written in place of the mapping
+	keyed     bool           // of listKind: a mapping may be written, whose keys are the labels of the elements
 
 	info bool // the value is only shown to people, and does not affect what a job does
 
@@ -121,7 +122,7 @@ type Doc struct {
 }
 
 func newField(name string, k valueKind) *field {
-	return &field{name: name, hclName: SnakeCase(name), kind: k}
+	return &field{name: name, hclName: tree.SnakeCase(name), kind: k}
 }
 
 func text(name string) *field     { return newField(name, textKind) }
@@ -265,7 +266,7 @@ func (f *field) alias(name string) *field {
 }
 
 // nestedAlias returns the path of the first key below f that other programs give this name, or "".
-func (f *field) nestedAlias(name string, d Dialect) (found string) {
+func (f *field) nestedAlias(name string, d tree.Dialect) (found string) {
 	f.visit(d, "", func(path string, k *field) {
 		if inner := k.alias(name); inner != nil && found == "" {
 			found = path + k.spelled(d) + "." + inner.spelled(d)
@@ -302,7 +303,7 @@ func (f *field) listElem() *field {
 var freeValue = anything("")
 
 // visit calls what for each key below f, with the path of its parent as files of the given language spell it.
-func (f *field) visit(d Dialect, path string, what func(path string, k *field)) {
+func (f *field) visit(d tree.Dialect, path string, what func(path string, k *field)) {
 	if f == nil || f.kind == secretKind {
 		return
 	}
@@ -310,7 +311,7 @@ func (f *field) visit(d Dialect, path string, what func(path string, k *field)) 
 		what(path, k)
 		if k.kind == freeMapKind {
 			k.visit(d, path+k.spelled(d)+".NAME.", what)
-		} else if k.compound().nodeKind() != Scalar {
+		} else if k.compound().nodeKind() != tree.Scalar {
 			k.visit(d, path+k.spelled(d)+".", what)
 		}
 	}
@@ -322,20 +323,20 @@ func (f *field) visit(d Dialect, path string, what func(path string, k *field)) 
 }
 
 // spelled returns the field's name as a file of the given language spells it.
-func (f *field) spelled(d Dialect) string {
-	if d == HCL {
+func (f *field) spelled(d tree.Dialect) string {
+	if d == tree.HCL {
 		return f.hclName
 	}
 	return f.name
 }
 
 // spelledAll returns the names of keys as a file of the given language spells them.
-func spelledAll(keys []*field, d Dialect) []string {
+func spelledAll(keys []*field, d tree.Dialect) []string {
 	return lists.Map(keys, func(k *field) string { return k.spelled(d) })
 }
 
 // keyNames returns the offered keys of a mapping as a file of the given language spells them.
-func (f *field) keyNames(d Dialect) []string { return spelledAll(f.offered(), d) }
+func (f *field) keyNames(d tree.Dialect) []string { return spelledAll(f.offered(), d) }
 
 // noun returns the field's type for messages.
 func (f *field) noun() string {
@@ -365,7 +366,7 @@ func plural(list []string, one, many string) string {
 }
 
 // spelledKey returns the writable key that a file of the given language spells name, or nil.
-func (f *field) spelledKey(name string, d Dialect) *field {
+func (f *field) spelledKey(name string, d tree.Dialect) *field {
 	matches := func(k *field) bool { return k.spelled(d) == name }
 	if i := slices.IndexFunc(f.keys, matches); i >= 0 { // This common case needs no allocation.
 		return f.keys[i]

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -16,19 +17,19 @@ import (
 const maxPathLength = 128 << 10
 
 // writtenPath returns the value of an item of environment if the item sets PATH outside a crontab, and otherwise nil.
-func writtenPath(item *Node) *Node {
-	if item.Str("key") != "PATH" || item.Src == nil || item.Src.Dialect == Crontab {
+func writtenPath(item *tree.Node) *tree.Node {
+	if item.Str("key") != "PATH" || item.Src == nil || item.Src.Dialect == tree.Crontab {
 		return nil
 	}
 	return item.Get("value")
 }
 
 // refersToPath reports whether an item of environment sets PATH to a value with $PATH.
-func refersToPath(item *Node) bool { return jobspec.RefersToPath(textOr(writtenPath(item), "")) }
+func refersToPath(item *tree.Node) bool { return jobspec.RefersToPath(textOr(writtenPath(item), "")) }
 
 // inheritPath replaces $PATH among the items own by the value in the items inherited. It replaces the item, and does
 // not change it.
-func inheritPath(inherited, own []*Node) {
+func inheritPath(inherited, own []*tree.Node) {
 	i := slices.IndexFunc(own, refersToPath)
 	if i < 0 {
 		return
@@ -59,7 +60,7 @@ func pathOverFile(file, own []jobspec.EnvVar) {
 }
 
 // notePathReference records the use of $PATH in a value of environment, which earlier releases take literally.
-func (c checker) notePathReference(n *Node) {
+func (c checker) notePathReference(n *tree.Node) {
 	if c.out.olderRelease == "" {
 		return
 	}
@@ -77,7 +78,7 @@ func hasUnexpandedPath(name, value string) bool {
 }
 
 // noteUnexpandedPath notes such a variable among the items of environment. Crontabs have their own warning.
-func (b *jobBuilder) noteUnexpandedPath(items []*Node) {
+func (b *jobBuilder) noteUnexpandedPath(items []*tree.Node) {
 	for _, item := range items {
 		if hasUnexpandedPath("PATH", textOr(writtenPath(item), "")) {
 			b.add(item.Pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the directories themselves", hidden: true})

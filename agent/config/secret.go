@@ -6,28 +6,29 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // secretOf reads a secret block.
-func secretOf(n *Node) Secret {
+func secretOf(n *tree.Node) Secret {
 	return Secret{Value: n.Str("value"), FromFile: n.Str("fromFile"), FromEnvVar: n.Str("fromEnvVar")}
 }
 
 // secretSources returns the keys that give a secret a source, and the position of the last one.
-func secretSources(n *Node) (keys []string, last Pos) {
+func secretSources(n *tree.Node) (keys []string, last tree.Pos) {
 	for _, e := range n.Entries {
-		if IsSecretSource(e.Key) && e.Value.Text != "" {
-			keys, last = append(keys, Spell(n, e.Key)), e.Pos
+		if tree.IsSecretSource(e.Key) && e.Value.Text != "" {
+			keys, last = append(keys, tree.Spell(n, e.Key)), e.Pos
 		}
 	}
 	return keys, last
 }
 
 // secrecyOf returns what an entry of environment says about its value.
-func secrecyOf(item *Node) jobspec.Secrecy {
+func secrecyOf(item *tree.Node) jobspec.Secrecy {
 	isSecret, stated := parseBool(item.Str("secret"))
 	switch {
 	case stated && !isSecret:
@@ -40,7 +41,7 @@ func secrecyOf(item *Node) jobspec.Secrecy {
 
 // asVariable returns a mapping with the source of a value as a variable. Outside of environment, such a mapping
 // always stands for a secret.
-func asVariable(n *Node) jobspec.EnvVar {
+func asVariable(n *tree.Node) jobspec.EnvVar {
 	if n.Get("key") == nil {
 		return jobspec.EnvVar{Secrecy: jobspec.SecretAlways}
 	}
@@ -57,7 +58,7 @@ func isClearSecret(v jobspec.EnvVar) bool {
 
 // hasClearSecretDefault is isClearSecret for a mapping that may be a parameter. A default that is too short to be
 // masked in output is often a placeholder.
-func hasClearSecretDefault(n *Node) bool {
+func hasClearSecretDefault(n *tree.Node) bool {
 	value := n.Str("default")
 	if value == "" || len(n.Get("values").Elements()) > 0 {
 		return false
@@ -66,7 +67,7 @@ func hasClearSecretDefault(n *Node) bool {
 }
 
 // literalSecret returns the secret that is written in a mapping of the form f, or nil.
-func literalSecret(n *Node, f *field) *Node {
+func literalSecret(n *tree.Node, f *field) *tree.Node {
 	switch {
 	case f.key("value") != nil && n.Str("value") != "" && isClearSecret(asVariable(n)):
 		return n.Get("value")
@@ -93,16 +94,16 @@ func isBasicVariable(name string) bool {
 
 // secretVariables returns the sorted names of the agent's variables that other accounts do not inherit: those
 // referenced with fromEnvVar, and the CLI's token. sources has those that are read as secrets.
-func secretVariables(jobs []rawJob, top *Node) (all []string, sources map[string]jobspec.Secrecy) {
+func secretVariables(jobs []rawJob, top *tree.Node) (all []string, sources map[string]jobspec.Secrecy) {
 	names := map[string]jobspec.Secrecy{"YACRON2_HTTP_TOKEN": jobspec.SecretByName}
-	visit := func(n *Node) bool {
+	visit := func(n *tree.Node) bool {
 		name := n.Str("fromEnvVar")
 		if name != "" && !isBasicVariable(name) && secrecyOf(n) != jobspec.SecretNever {
 			names[name] = sourceSecrecy(asVariable(n), names[name])
 		}
 		return !n.Repeated
 	}
-	visited := map[*Node]bool{} // defaults are shared by many jobs
+	visited := map[*tree.Node]bool{} // defaults are shared by many jobs
 	for _, j := range jobs {
 		if j.own.Each(visit); !visited[j.defaults] {
 			visited[j.defaults] = true

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -45,18 +46,20 @@ type shippedName struct {
 
 // shippedItem identifies a path or pattern in the key script or files, which many jobs can have.
 type shippedItem struct {
-	in         *Source
+	in         *tree.Source
 	root, text string
 }
 
 // itemOf identifies a path or pattern. job is the file that defines the job.
-func itemOf(job *Source, n *Node) shippedItem { return shippedItem{n.Src, infoOf(job).root, n.Text} }
+func itemOf(job *tree.Source, n *tree.Node) shippedItem {
+	return shippedItem{n.Src, infoOf(job).root, n.Text}
+}
 
 // Error makes a fileProblem an error, so that the functions that read files can return it.
 func (p *fileProblem) Error() string { return p.message }
 
 // named returns the file that a value refers to. job is the file that defines the job. The error is a *fileProblem.
-func (s *shipper) named(job *Source, n *Node, key string) (*jobfiles.File, error) {
+func (s *shipper) named(job *tree.Source, n *tree.Node, key string) (*jobfiles.File, error) {
 	if err := s.refused[itemOf(job, n)]; err != nil {
 		return nil, problemWith(n, key, err)
 	}
@@ -68,7 +71,7 @@ func (s *shipper) named(job *Source, n *Node, key string) (*jobfiles.File, error
 }
 
 // listed returns the files that a list of paths and patterns refers to. The error is a *fileProblem.
-func (s *shipper) listed(job *Source, list *Node) ([]*jobfiles.File, error) {
+func (s *shipper) listed(job *tree.Source, list *tree.Node) ([]*jobfiles.File, error) {
 	var all []*jobfiles.File
 	for _, item := range pathsIn(list) {
 		files, err := s.ofItem(job, item)
@@ -83,26 +86,26 @@ func (s *shipper) listed(job *Source, list *Node) ([]*jobfiles.File, error) {
 }
 
 // pathsIn returns the well-formed items of the key files. list may be nil.
-func pathsIn(list *Node) []*Node {
-	return slices.DeleteFunc(slices.Clone(list.Elements()), func(item *Node) bool { return item.Bad || item.Kind != Scalar })
+func pathsIn(list *tree.Node) []*tree.Node {
+	return slices.DeleteFunc(slices.Clone(list.Elements()), func(item *tree.Node) bool { return item.Bad || item.Kind != tree.Scalar })
 }
 
 // ofItem is matching, with one result for all jobs that have the same path or pattern.
-func (s *shipper) ofItem(job *Source, item *Node) ([]*jobfiles.File, error) {
+func (s *shipper) ofItem(job *tree.Source, item *tree.Node) ([]*jobfiles.File, error) {
 	return s.items.get(itemOf(job, item), func(shippedItem) ([]*jobfiles.File, error) {
 		return s.matching(job, item)
 	})
 }
 
 // expanded returns the paths that a pattern matches. It lists the directories only once.
-func (s *shipper) expanded(job *Source, pattern *Node) ([]string, error) {
+func (s *shipper) expanded(job *tree.Source, pattern *tree.Node) ([]string, error) {
 	return s.matches.get(itemOf(job, pattern), func(shippedItem) ([]string, error) {
 		return s.expand(pattern, isHidden)
 	})
 }
 
 // matching returns the files of one path or pattern.
-func (s *shipper) matching(job *Source, item *Node) (files []*jobfiles.File, err error) {
+func (s *shipper) matching(job *tree.Source, item *tree.Node) (files []*jobfiles.File, err error) {
 	if _, err := nameOf(job, item); err != nil || !isPattern(item.Text) {
 		f, err := s.named(job, item, "files")
 		return []*jobfiles.File{f}, err
@@ -138,7 +141,7 @@ func (s *shipper) matching(job *Source, item *Node) (files []*jobfiles.File, err
 func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
 
 // problemWith explains why the file that a value names cannot be used.
-func problemWith(n *Node, key string, err error) *fileProblem {
+func problemWith(n *tree.Node, key string, err error) *fileProblem {
 	p := &fileProblem{at: n.Pos, key: key, message: "cannot use " + quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err)}
 	writable, isWritable := errors.AsType[writableError](err)
 	switch {
@@ -159,7 +162,7 @@ func problemWith(n *Node, key string, err error) *fileProblem {
 }
 
 // file reads the file that a value refers to.
-func (s *shipper) file(job *Source, n *Node) (*jobfiles.File, error) {
+func (s *shipper) file(job *tree.Source, n *tree.Node) (*jobfiles.File, error) {
 	name, err := nameOf(job, n)
 	if err != nil {
 		return nil, err

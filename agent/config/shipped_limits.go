@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -127,20 +128,20 @@ func (s *shipper) demands(jobs []rawJob) (all []demand) {
 }
 
 // shippedPaths returns the paths and patterns in the job's keys files and script.
-func (r *rawJob) shippedPaths() []*Node {
+func (r *rawJob) shippedPaths() []*tree.Node {
 	paths := pathsIn(cmp.Or(r.own.Get("files"), r.defaults.Get("files")))
 	script := r.own.Get("script")
 	if len(script.Elements()) > 0 {
 		script = script.Items[0]
 	}
-	if script.Is(Scalar) {
+	if script.Is(tree.Scalar) {
 		paths = append(paths, script)
 	}
 	return paths
 }
 
 // sizes returns the host's files that a path or pattern refers to. It ignores errors, which are reported when the files are read.
-func (s *shipper) sizes(job *Source, item *Node) (files []sizedFile) {
+func (s *shipper) sizes(job *tree.Source, item *tree.Node) (files []sizedFile) {
 	if _, err := nameOf(job, item); err != nil {
 		return nil
 	}

@@ -1,13 +1,14 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 )
 
 // refuseMatchedSecrets refuses a private key or a file of variables that the job gets only because a pattern matches it.
 // The job keeps its files, so that a node that disables the job still has the job-set ID of the other nodes.
-func (b *jobBuilder) refuseMatchedSecrets(script, list *Node) {
+func (b *jobBuilder) refuseMatchedSecrets(script, list *tree.Node) {
 	job := b.own.Src
 	isStoredVersion := bundleOf(job) != nil && bundleOf(job).dirs == nil
 	if isStoredVersion || b.disk.replay {
@@ -23,9 +24,9 @@ func (b *jobBuilder) refuseMatchedSecrets(script, list *Node) {
 
 // matchedSecrets returns the problem with the first pattern that matches secrets which the job does not name, or nil.
 // The job's files have been read. script may be nil.
-func (s *shipper) matchedSecrets(job *Source, script, list *Node) *fileProblem {
+func (s *shipper) matchedSecrets(job *tree.Source, script, list *tree.Node) *fileProblem {
 	named := map[string]bool{}
-	var patterns []*Node
+	var patterns []*tree.Node
 	for _, item := range pathsIn(list) {
 		if isPattern(item.Text) {
 			patterns = append(patterns, item)

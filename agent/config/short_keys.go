@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // shortFormsSince is the release in which the short forms have appeared.
@@ -40,9 +42,9 @@ func shortKeysOf(parent *field) (fields []*field) {
 			continue
 		}
 		f := *long
-		f.name, f.hclName, f.since = row.name, SnakeCase(row.name), shortFormsSince
+		f.name, f.hclName, f.since = row.name, tree.SnakeCase(row.name), shortFormsSince
 		f.long, f.longPath = long, path
-		f.asWritten = &ShortKey{Name: row.name, LongPath: path}
+		f.asWritten = &tree.ShortKey{Name: row.name, LongPath: path}
 		f.aliases = append([]string{long.name}, long.aliases...)
 		f.bare = long.key(row.bare)
 		if long.block != "" {
@@ -109,12 +111,12 @@ func withNotify(path string) string {
 
 // withLongKeys returns a value of the field f in which the long keys replace the short ones. It reports a setting that
 // has both spellings.
-func (c checker) withLongKeys(n *Node, f *field) *Node {
-	if f == nil || n.Kind == Scalar || n.Bad || n.Repeated {
+func (c checker) withLongKeys(n *tree.Node, f *field) *tree.Node {
+	if f == nil || n.Kind == tree.Scalar || n.Bad || n.Repeated {
 		return n
 	}
-	n = withChildren(n, f, func(at step, child *Node, k *field) *Node { return c.at(at).withLongKeys(child, k) })
-	isShort := func(e Entry) bool { return f.key(e.Key) == nil && f.writtenKey(e.Key) != nil }
+	n = withChildren(n, f, func(at step, child *tree.Node, k *field) *tree.Node { return c.at(at).withLongKeys(child, k) })
+	isShort := func(e tree.Entry) bool { return f.key(e.Key) == nil && f.writtenKey(e.Key) != nil }
 	if len(f.short) == 0 || !slices.ContainsFunc(n.Entries, isShort) {
 		return n
 	}
@@ -136,27 +138,27 @@ func (c checker) withLongKeys(n *Node, f *field) *Node {
 }
 
 // longEntry returns the entry that an entry with the short key k stands for.
-func longEntry(short Entry, k *field) Entry {
+func longEntry(short tree.Entry, k *field) tree.Entry {
 	value := *short.Value
 	if i := slices.Index(k.enum, value.Text); i >= 0 {
 		value.Text = k.long.enum[i]
 	}
-	e := Entry{k.long.name, short.Pos, &value}
+	e := tree.Entry{Key: k.long.name, Pos: short.Pos, Value: &value}
 	e.Value.WrittenAs = k.asWritten
 	for _, parent := range slices.Backward(k.longPath[:len(k.longPath)-1]) {
-		e = Entry{parent, short.Pos, MappingOf(short.Pos, e)}
+		e = tree.Entry{Key: parent, Pos: short.Pos, Value: tree.MappingOf(short.Pos, e)}
 		e.Value.WrittenAs = k.asWritten
 	}
 	return e
 }
 
 // setBelow adds the result of longEntry to a mapping that is not shared yet. It keeps the other keys along the path.
-func setBelow(n *Node, e Entry) {
+func setBelow(n *tree.Node, e tree.Entry) {
 	old := n.Find(e.Key)
 	switch {
 	case old == nil:
 		n.Entries = append(n.Entries, e)
-	case old.Value.Kind == Mapping: // The checker reports any other value.
+	case old.Value.Kind == tree.Mapping: // The checker reports any other value.
 		old.Value = old.Value.Clone()
 		setBelow(old.Value, e.Value.Entries[0])
 	}
@@ -167,12 +169,12 @@ func setBelow(n *Node, e Entry) {
 const firstRetryDelay = "30"
 
 // retryDefaults is the lowest layer of defaults for such a job.
-var retryDefaults = MappingOf(Pos{}, Entry{Key: "onFailure", Value: MappingOf(Pos{},
-	Entry{Key: "retry", Value: MappingOf(Pos{}, TextEntry("initialDelay", Pos{}, firstRetryDelay))},
+var retryDefaults = tree.MappingOf(tree.Pos{}, tree.Entry{Key: "onFailure", Value: tree.MappingOf(tree.Pos{},
+	tree.Entry{Key: "retry", Value: tree.MappingOf(tree.Pos{}, tree.TextEntry("initialDelay", tree.Pos{}, firstRetryDelay))},
 )})
 
 // settings returns the keys of a job, merged with its defaults. It uses the empty buffer as mergedIn does.
-func (r *rawJob) settings(buffer []Entry) *Node {
+func (r *rawJob) settings(buffer []tree.Entry) *tree.Node {
 	all := mergedIn(buffer, r.defaults, r.own, jobKeys)
 	retry := all.Get("onFailure").Get("retry")
 	limit := retry.Get("maximumRetries")

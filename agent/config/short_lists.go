@@ -3,33 +3,35 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // listed returns n with the full form in place of each short form of a value: a single scalar or secret for a list, a
 // mapping for the list of variables, a string for a secret, and a URL for a receiver.
-func listed(n *Node, f *field) *Node {
+func listed(n *tree.Node, f *field) *tree.Node {
 	if f == nil || n.Bad || n.Repeated {
 		return n
 	}
-	hasText := n.Kind == Scalar && n.Text != "" && !n.Null
+	hasText := n.Kind == tree.Scalar && n.Text != "" && !n.Null
 	switch {
 	case f.bare != nil && (hasText || isBareValue(n, f)):
 		return shortMapping(f.bare.name, listed(n, f.bare))
 	case f.plain && hasText:
 		return shortMapping("value", n)
-	case f.listsSecrets() && (hasText || n.Kind == Mapping):
-		return &Node{Kind: List, Pos: n.Pos, Items: []*Node{listed(n, f.elem)}}
-	case n.Kind == Scalar && f.takesScalar() && !mayMeanList(n.Text):
-		return &Node{Kind: List, Pos: n.Pos, Items: []*Node{n}}
-	case f.pairs && n.Kind == Mapping && !lacksDash(n):
-		return PairsOf(n)
+	case f.listsSecrets() && (hasText || n.Kind == tree.Mapping):
+		return &tree.Node{Kind: tree.List, Pos: n.Pos, Items: []*tree.Node{listed(n, f.elem)}}
+	case n.Kind == tree.Scalar && f.takesScalar() && !mayMeanList(n.Text):
+		return &tree.Node{Kind: tree.List, Pos: n.Pos, Items: []*tree.Node{n}}
+	case f.pairs && n.Kind == tree.Mapping && !lacksDash(n):
+		return tree.PairsOf(n)
 	}
-	return withChildren(n, f, func(_ step, child *Node, k *field) *Node { return listed(child, k) })
+	return withChildren(n, f, func(_ step, child *tree.Node, k *field) *tree.Node { return listed(child, k) })
 }
 
 // withChildren returns n, a value of the field f, with the results of rewrite in place of its items and values. rewrite
 // gets a nil field for an unknown key. n is copied if it changes, because YAML anchors may share it.
-func withChildren(n *Node, f *field, rewrite func(at step, child *Node, k *field) *Node) *Node {
+func withChildren(n *tree.Node, f *field, rewrite func(at step, child *tree.Node, k *field) *tree.Node) *tree.Node {
 	out := n
 	for i, item := range n.Items {
 		if v := rewrite(step{entry: i + 1}, item, f.elem); v != item {
@@ -51,25 +53,25 @@ func withChildren(n *Node, f *field, rewrite func(at step, child *Node, k *field
 }
 
 // shortMapping returns the mapping with one key that a value stands for.
-func shortMapping(key string, value *Node) *Node {
-	out := MappingOf(value.Pos, Entry{key, value.Pos, value})
+func shortMapping(key string, value *tree.Node) *tree.Node {
+	out := tree.MappingOf(value.Pos, tree.Entry{Key: key, Pos: value.Pos, Value: value})
 	out.ShortValue = true
 	return out
 }
 
 // isBareValue reports whether a list or a mapping that is written for f is the value of f.bare.
-func isBareValue(n *Node, f *field) bool {
-	if n.Kind == List {
+func isBareValue(n *tree.Node, f *field) bool {
+	if n.Kind == tree.List {
 		return f.bare.kind == listKind
 	}
-	isOwnKey := func(e Entry) bool { return f.key(e.Key) != nil }
-	return slices.ContainsFunc(n.Entries, IsSourceEntry) && !slices.ContainsFunc(n.Entries, isOwnKey)
+	isOwnKey := func(e tree.Entry) bool { return f.key(e.Key) != nil }
+	return slices.ContainsFunc(n.Entries, tree.IsSourceEntry) && !slices.ContainsFunc(n.Entries, isOwnKey)
 }
 
 // jobList returns the list that a mapping of jobs stands for, in the order of the file.
-func (c checker) jobList(n *Node) *Node {
-	out := &Node{Kind: List, Pos: n.Pos, Items: make([]*Node, 0, len(n.Entries))}
-	if n.Get("name").Is(Scalar) || n.Get("command").Is(Scalar) {
+func (c checker) jobList(n *tree.Node) *tree.Node {
+	out := &tree.Node{Kind: tree.List, Pos: n.Pos, Items: make([]*tree.Node, 0, len(n.Entries))}
+	if n.Get("name").Is(tree.Scalar) || n.Get("command").Is(tree.Scalar) {
 		c.fail(n.Pos, "jobs has the keys of a single job", "write the job's name as a key, and indent its other keys below that name")
 		return out
 	}
@@ -79,11 +81,11 @@ func (c checker) jobList(n *Node) *Node {
 		if e.Value.Bad {
 			continue
 		}
-		if e.Value.Kind != Mapping {
+		if e.Value.Kind != tree.Mapping {
 			job.fail(e.Value.Pos, "a job must be a mapping, not "+describeOrNothing(e.Value), "indent schedule and command below the job's name")
 			continue
 		}
-		item := MappingOf(e.Pos, TextEntry("name", e.Pos, e.Key))
+		item := tree.MappingOf(e.Pos, tree.TextEntry("name", e.Pos, e.Key))
 		for _, own := range e.Value.Entries {
 			if own.Key == "name" {
 				job.fail(own.Pos, "this job already has a name, which is its key in jobs", "remove name")
@@ -98,7 +100,7 @@ func (c checker) jobList(n *Node) *Node {
 
 // takesScalar reports whether the field is a list for which one scalar may be written.
 func (f *field) takesScalar() bool {
-	return f.kind == listKind && f.elem.kind != anyKind && f.elem.nodeKind() == Scalar
+	return f.kind == listKind && f.elem.kind != anyKind && f.elem.nodeKind() == tree.Scalar
 }
 
 // listsSecrets reports whether the field is a list of secrets, for which one secret may be written.
@@ -111,6 +113,6 @@ func mayMeanList(text string) bool {
 
 // lacksDash reports whether a mapping of variables is probably one entry of their list, such as {key: A, value: b}.
 // The checker refuses it.
-func lacksDash(n *Node) bool {
-	return n.Get("key") != nil && slices.ContainsFunc(n.Entries, IsSourceEntry)
+func lacksDash(n *tree.Node) bool {
+	return n.Get("key") != nil && slices.ContainsFunc(n.Entries, tree.IsSourceEntry)
 }

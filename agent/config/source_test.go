@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // The caret is in the last line of each text.
@@ -16,43 +18,43 @@ func TestMaskedLine(t *testing.T) {
 	const token, job, api = "web:\n authToken:\n", "jobs:\n- name: a\n", "cluster:\n kubernetes:\n  "
 	const hook = "heartbeat {\n"
 	for _, tt := range []struct {
-		dialect    Dialect
+		dialect    tree.Dialect
 		text       string
 		caret      int
 		want       string
 		wantsCaret int
 	}{
-		{YAML, token + "    value: hunter2", 4, "    value: ***", 4},
-		{YAML, token + "    value: hunter2", 13, "    value: ***", 11},
-		{YAML, token + `  {value: "a, b", x: 1}`, 18, `  {value: ***, ***: ***}`, 15},
-		{YAML, token + `  {value: a, fromFile: b}`, 13, `  {value: ***, fromFile: b}`, 15},
-		{YAML, token + "  {café}", 0, "  {***}", 0},
-		{YAML, token + "  value: |\n   fromFile: a", 0, "   ***", 0},
-		{YAML, token + "  value: |\n   a\n\n  fromFile: a", 0, "  fromFile: a", 0},
-		{YAML, token + "  fromEnvVar: 'A' # was hunter2", 0, "  fromEnvVar: 'A' # ***", 0},
-		{YAML, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + "  ui: b", 0, "  ui: ***", 0},
-		{YAML, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + " ui: b", 0, " ui: b", 0},
-		{YAML, `{"web":{"ui":1,"authToken":"a"}}`, 0, `{"web":{"ui":1,"authToken":***}}`, 0},
-		{YAML, job + `  command: curl -H "Authorization: Bearer abc"`, 0, `  command: curl -H "Authorization: ***`, 0},
-		{YAML, job + `  command: "DB_PASSWORD=abc backup"`, 0, `  command: "DB_PASSWORD=***`, 0},
-		{YAML, job + "  command: |\n    echo {\n    date", 0, "    date", 0},
-		{YAML, job + "  after:\r\n  - a\r\n  - b\r", 0, "  - b", 0},
-		{YAML, job + "  comand: x", 0, "  comand: ***", 0},
-		{YAML, "command: x", 0, "command: ***", 0},
-		{YAML, api + "apiServer: https://u:p@h:1/x", 27, "  apiServer: https://***@h:1/x", 27},
-		{YAML, api + "apiServer: https://u:p@ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
-		{YAML, api + "apiServer: https://u:pa/ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
-		{YAML, api + "apiServer: https://u:7/hunter2@h", 0, "  apiServer: https://***@h", 0},
-		{YAML, api + "apiServer: https://h:1/@x https://[::1]/@x", 0, "  apiServer: https://h:1/@x https://[::1]/@x", 0},
-		{HCL, hook + `url = "https://h/s"  # c`, 21, `url = ***  # ***`, 11},
-		{HCL, hook + `url = env("URL")`, 6, `url = env("URL")`, 6},
-		{HCL, `job "a" { environment = { key = "b" } }`, 2, `job "a" { environment = { key = *** } }`, 2},
-		{HCL, "job \"a\" {\ncommand = <<E\n}\nE\nnice = 1", 0, "nice = 1", 0},
-		{HCL, "job \"a\" {\ncommand = <<E\nA = 1", 0, "***", 0},
-		{Crontab, "PASS = secret word", 0, "PASS = ***", 0},
-		{Crontab, "CRON_TZ=Nowhere", 8, "CRON_TZ=Nowhere", 8},
+		{tree.YAML, token + "    value: hunter2", 4, "    value: ***", 4},
+		{tree.YAML, token + "    value: hunter2", 13, "    value: ***", 11},
+		{tree.YAML, token + `  {value: "a, b", x: 1}`, 18, `  {value: ***, ***: ***}`, 15},
+		{tree.YAML, token + `  {value: a, fromFile: b}`, 13, `  {value: ***, fromFile: b}`, 15},
+		{tree.YAML, token + "  {café}", 0, "  {***}", 0},
+		{tree.YAML, token + "  value: |\n   fromFile: a", 0, "   ***", 0},
+		{tree.YAML, token + "  value: |\n   a\n\n  fromFile: a", 0, "  fromFile: a", 0},
+		{tree.YAML, token + "  fromEnvVar: 'A' # was hunter2", 0, "  fromEnvVar: 'A' # ***", 0},
+		{tree.YAML, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + "  ui: b", 0, "  ui: ***", 0},
+		{tree.YAML, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + " ui: b", 0, " ui: b", 0},
+		{tree.YAML, `{"web":{"ui":1,"authToken":"a"}}`, 0, `{"web":{"ui":1,"authToken":***}}`, 0},
+		{tree.YAML, job + `  command: curl -H "Authorization: Bearer abc"`, 0, `  command: curl -H "Authorization: ***`, 0},
+		{tree.YAML, job + `  command: "DB_PASSWORD=abc backup"`, 0, `  command: "DB_PASSWORD=***`, 0},
+		{tree.YAML, job + "  command: |\n    echo {\n    date", 0, "    date", 0},
+		{tree.YAML, job + "  after:\r\n  - a\r\n  - b\r", 0, "  - b", 0},
+		{tree.YAML, job + "  comand: x", 0, "  comand: ***", 0},
+		{tree.YAML, "command: x", 0, "command: ***", 0},
+		{tree.YAML, api + "apiServer: https://u:p@h:1/x", 27, "  apiServer: https://***@h:1/x", 27},
+		{tree.YAML, api + "apiServer: https://u:p@ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
+		{tree.YAML, api + "apiServer: https://u:pa/ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
+		{tree.YAML, api + "apiServer: https://u:7/hunter2@h", 0, "  apiServer: https://***@h", 0},
+		{tree.YAML, api + "apiServer: https://h:1/@x https://[::1]/@x", 0, "  apiServer: https://h:1/@x https://[::1]/@x", 0},
+		{tree.HCL, hook + `url = "https://h/s"  # c`, 21, `url = ***  # ***`, 11},
+		{tree.HCL, hook + `url = env("URL")`, 6, `url = env("URL")`, 6},
+		{tree.HCL, `job "a" { environment = { key = "b" } }`, 2, `job "a" { environment = { key = *** } }`, 2},
+		{tree.HCL, "job \"a\" {\ncommand = <<E\n}\nE\nnice = 1", 0, "nice = 1", 0},
+		{tree.HCL, "job \"a\" {\ncommand = <<E\nA = 1", 0, "***", 0},
+		{tree.Crontab, "PASS = secret word", 0, "PASS = ***", 0},
+		{tree.Crontab, "CRON_TZ=Nowhere", 8, "CRON_TZ=Nowhere", 8},
 	} {
-		src := &Source{Text: []byte(tt.text), Dialect: tt.dialect}
+		src := &tree.Source{Text: []byte(tt.text), Dialect: tt.dialect}
 		got, caret := maskedLine(src, strings.Count(tt.text, "\n")+1, tt.caret)
 		if string(got) != tt.want || caret != tt.wantsCaret {
 			t.Errorf("%.200s\ngot  %s, %d\nwant %s, %d", tt.text, string(got), caret, tt.want, tt.wantsCaret)
@@ -107,7 +109,7 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 	pieces := strings.Split("jobs~job~command~value~é~\xff~: ~ = ~- ~ ~\t~\n~\n  ~\r~{~}~[~]~,~\"~'~\\~#~&~|~<<E\n~E~---~://u@~env(\"", "~")
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 20_000 {
-		src := &Source{Dialect: []Dialect{YAML, HCL}[i%2]}
+		src := &tree.Source{Dialect: []tree.Dialect{tree.YAML, tree.HCL}[i%2]}
 		for range random.IntN(20) {
 			src.Text = append(src.Text, pieces[random.IntN(len(pieces))]...)
 		}

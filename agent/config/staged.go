@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -58,9 +59,9 @@ func (l *loader) checkStagedIsRead() {
 	name := filepath.Base(path)
 	if isIncludeOnly(name) && isConfigName(name) { // Such a file must be installed before the file that includes it.
 		l.files.named(path)
-		l.note(InFile(path), "", "no file includes this file yet, so only its syntax and its keys were checked", "")
+		l.note(tree.InFile(path), "", "no file includes this file yet, so only its syntax and its keys were checked", "")
 		return
 	}
-	l.fail(InFile(path), "", "the configuration would not read a file at this path",
+	l.fail(tree.InFile(path), "", "the configuration would not read a file at this path",
 		"use a name that ends in .yaml, .yml, .hcl or .crontab, or pass the -config-dir that refers to the file")
 }

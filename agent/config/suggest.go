@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/agext/levenshtein"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // maxComparisons limits the names that suggest compares in one load, because many unknown names
@@ -23,7 +25,7 @@ func suggest[V any](out *collector, word string, names map[string]V, fallback st
 
 // keyPaths returns the paths of all keys of the schema that have this name, for a key that
 // was written at the wrong place.
-func keyPaths(name string, d Dialect) []string {
+func keyPaths(name string, d tree.Dialect) []string {
 	var found []string
 	fileKeys.visit(d, "", func(path string, k *field) {
 		if k.spelled(d) == name {
@@ -39,7 +41,7 @@ func nearestKey(word string, keys []string) string {
 	plain := plainWord(word)
 	return nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
 		p := plainWord(key)
-		return !isTypo(plain, p) && !strings.HasPrefix(SnakeCase(key), SnakeCase(word)+"_") && plain != p+"seconds"
+		return !isTypo(plain, p) && !strings.HasPrefix(tree.SnakeCase(key), tree.SnakeCase(word)+"_") && plain != p+"seconds"
 	}))
 }
 
@@ -57,7 +59,7 @@ func isTypo(word, key string) bool {
 // placesForJob keeps the results of keyPaths that a key of a job can have meant. A single word such as url or for has too
 // many meanings, unless it names a section, a field of the schedule or a top-level key.
 func placesForJob(name string, places []string) []string {
-	isDistinctive := strings.Contains(SnakeCase(name), "_") || slices.Contains(scheduleFields, name) ||
+	isDistinctive := strings.Contains(tree.SnakeCase(name), "_") || slices.Contains(scheduleFields, name) ||
 		name == "retry" || name == reportKeys.name || reportKeys.key(name) != nil
 	return slices.DeleteFunc(places, func(place string) bool {
 		section, _, nested := strings.Cut(place, ".")

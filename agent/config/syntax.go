@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // Limits of one file, far above real use. They bound the memory of a load before the file is
@@ -15,8 +17,8 @@ const (
 var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", maxDepth)
 
 // checkText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
-func checkText(src *Source) Diagnostics {
-	text, valid := src.Text, src.Dialect == Crontab || utf8.Valid(src.Text)
+func checkText(src *tree.Source) Diagnostics {
+	text, valid := src.Text, src.Dialect == tree.Crontab || utf8.Valid(src.Text)
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
@@ -40,13 +42,13 @@ func checkText(src *Source) Diagnostics {
 
 // treeBuilder is the state that the converters from YAML and HCL to nodes have in common.
 type treeBuilder struct {
-	src      *Source
+	src      *tree.Source
 	problems Diagnostics
 	index    map[mappingKey]int // of the entries after the first scannedKeys of each mapping
 }
 
 type mappingKey struct {
-	mapping *Node
+	mapping *tree.Node
 	key     string
 }
 
@@ -54,15 +56,15 @@ type mappingKey struct {
 const scannedKeys = 20
 
 // fail records a syntax error, and returns a placeholder for the value.
-func (b *treeBuilder) fail(at Pos, message, hint string) *Node {
+func (b *treeBuilder) fail(at tree.Pos, message, hint string) *tree.Node {
 	if len(b.problems) < maxDiagnostics {
 		b.problems = append(b.problems, syntaxError(at, message, hint))
 	}
-	return &Node{Pos: at, Bad: true}
+	return &tree.Node{Pos: at, Bad: true}
 }
 
 // append adds an entry to a mapping that does not have its key.
-func (b *treeBuilder) append(n *Node, e Entry) {
+func (b *treeBuilder) append(n *tree.Node, e tree.Entry) {
 	if len(n.Entries) >= scannedKeys {
 		b.index[mappingKey{n, e.Key}] = len(n.Entries)
 	}
@@ -70,12 +72,12 @@ func (b *treeBuilder) append(n *Node, e Entry) {
 }
 
 // find is node.find in constant time, for a mapping that append has filled.
-func (b *treeBuilder) find(n *Node, key string) *Entry {
+func (b *treeBuilder) find(n *tree.Node, key string) *tree.Entry {
 	if len(n.Entries) <= scannedKeys {
 		return n.Find(key)
 	}
 	if i, ok := b.index[mappingKey{n, key}]; ok {
 		return &n.Entries[i]
 	}
-	return MappingOf(n.Pos, n.Entries[:scannedKeys]...).Find(key)
+	return tree.MappingOf(n.Pos, n.Entries[:scannedKeys]...).Find(key)
 }

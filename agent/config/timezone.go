@@ -10,6 +10,7 @@ import (
 	"time"
 	_ "time/tzdata" // zones work in an image without zone files
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
@@ -38,7 +39,7 @@ func (h *hostCache) zoneOtherThanUTC() string {
 func (b *jobBuilder) zone() {
 	j := b.job
 	if n := b.all.Get("timezone"); n != nil {
-		if n.Bad || n.Kind != Scalar {
+		if n.Bad || n.Kind != tree.Scalar {
 			return
 		}
 		loc, err := b.host.zone(n.Text)
@@ -97,7 +98,7 @@ func (b *jobBuilder) checkLocalZone(named *time.Location) {
 	if err != nil || agreeForAYear(named, copied, b.host.now) {
 		return
 	}
-	b.note(InFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
+	b.note(tree.InFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
 		"write the name of that zone into /etc/timezone, or make "+localtimeFile+" a link to its file in /usr/share/zoneinfo; then reload")
 }
 

@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"time"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // TLSUse is what TLS files are used for.
@@ -28,7 +30,7 @@ type CheckTLS func(use TLSUse, files TLSFiles, now time.Time) []TLSProblem
 // tlsFiles reads a tls block and warns about unusable files. These are not errors: the files may exist
 // only on the agent's machine or be in the middle of a renewal, and jobs that need no cluster must run
 // without them.
-func (d *decoder) tlsFiles(block *Node, key string, use TLSUse) TLSFiles {
+func (d *decoder) tlsFiles(block *tree.Node, key string, use TLSUse) TLSFiles {
 	files := TLSFiles{CA: block.Str("ca"), Cert: block.Str("cert"), Key: block.Str("key")}
 	d.disk.warnIfWritable(files.CA, files.Cert, files.Key)
 	if use != TLSStore {

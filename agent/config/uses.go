@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -25,11 +26,11 @@ type definedLimits map[string]definedLimit
 
 type definedLimit struct {
 	history.Limit
-	at Pos
+	at tree.Pos
 }
 
 // add adds the section `limits` of one file to those of the files before it.
-func (all definedLimits) add(out *collector, section *Node) {
+func (all definedLimits) add(out *collector, section *tree.Node) {
 	for _, e := range section.Entries {
 		key := "limits." + e.Key
 		if first, ok := all[e.Key]; ok {
@@ -50,12 +51,12 @@ func (all definedLimits) add(out *collector, section *Node) {
 }
 
 // readLimit reads the number of slots, or a mapping with perNode.
-func readLimit(out *collector, e Entry) history.Limit {
-	limit := history.Limit{Name: e.Key, PerNode: e.Value.Kind == Mapping}
+func readLimit(out *collector, e tree.Entry) history.Limit {
+	limit := history.Limit{Name: e.Key, PerNode: e.Value.Kind == tree.Mapping}
 	n := cmp.Or(e.Value.Get("perNode"), e.Value)
 	slots, isNumber := intOf(n)
 	limit.Slots = slots
-	isReported := n.Kind != Scalar || n.Bad || limit.PerNode && !isNumber // by the parser or the checker
+	isReported := n.Kind != tree.Scalar || n.Bad || limit.PerNode && !isNumber // by the parser or the checker
 	if !isReported && (slots < 1 || slots > maxSlots) {
 		out.fail(n.Pos, "limits."+e.Key, "the limit "+e.Key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(n.Text),
 			"write how many jobs may use this limit at the same time")
@@ -76,7 +77,7 @@ func (b *jobBuilder) uses() {
 	for _, item := range n.Items {
 		limit, known := b.limits[item.Text]
 		switch {
-		case item.Kind != Scalar || item.Bad:
+		case item.Kind != tree.Scalar || item.Bad:
 		case !known && b.lacksVersion:
 			b.awaitVersion(b.rawJob, item.Pos, "uses", "it uses the unknown limit "+quote(item.Text))
 		case !known:
@@ -85,9 +86,9 @@ func (b *jobBuilder) uses() {
 			b.fail(item.Pos, "uses", quote(item.Text)+" is listed twice", "remove one of them")
 		case b.job.Local && !limit.PerNode:
 			b.fail(item.Pos, "uses", "a Local job cannot use the shared limit "+quote(item.Text)+": it runs on its own host, without the cluster",
-				"use a limit with "+Spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
+				"use a limit with "+tree.Spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
 		case len(b.job.Uses) > 0 && b.job.Uses[0].PerNode != limit.PerNode:
-			b.fail(item.Pos, "uses", "a job cannot use both kinds of limits, and only one of "+quote(b.job.Uses[0].Name)+" and "+quote(item.Text)+" has "+Spell(item, "perNode"),
+			b.fail(item.Pos, "uses", "a job cannot use both kinds of limits, and only one of "+quote(b.job.Uses[0].Name)+" and "+quote(item.Text)+" has "+tree.Spell(item, "perNode"),
 				"remove one of them, or divide the work into two jobs of a chain")
 		default:
 			b.job.Uses = append(b.job.Uses, limit.Limit)

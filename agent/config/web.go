@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
 // authTokenName is the name of the token that the key authToken gives.
@@ -21,8 +23,8 @@ func DefaultBuckets() []float64 {
 
 // readWeb returns the web section, or nil if there is neither such a section nor a default socket. root says that an open
 // API gives access to root's jobs.
-func readWeb(d *decoder, n *Node, defaultSocket string, root bool) *Web {
-	if !n.Is(Mapping) && defaultSocket == "" {
+func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
+	if !n.Is(tree.Mapping) && defaultSocket == "" {
 		return nil
 	}
 	w := decoded[Web](d, n, webKeys, "web.")
@@ -31,7 +33,7 @@ func readWeb(d *decoder, n *Node, defaultSocket string, root bool) *Web {
 	w.Headers = d.headers("web.headers", n.Get("headers"))
 	for i, item := range n.Get("hosts").Elements() {
 		name := strings.TrimPrefix(item.Text, "*.")
-		if item.Kind == Scalar && item.Text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
+		if item.Kind == tree.Scalar && item.Text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
 			d.fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 	}
@@ -43,18 +45,18 @@ func readWeb(d *decoder, n *Node, defaultSocket string, root bool) *Web {
 			w.Anonymous = ScopeOperate
 		}
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
-			d.warn(a.Pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+Spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.Pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
-			d.warn(a.Pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+Spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.Pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 	}
 	w.Metrics.read(d, n.Get("metrics"))
-	if m := n.Get("socketMode"); m.Is(Scalar) {
+	if m := n.Get("socketMode"); m.Is(tree.Scalar) {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.Text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			d.warn(m.Pos, "web.socketMode", Spell(m, "socketMode")+" "+quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
+			d.warn(m.Pos, "web.socketMode", tree.Spell(m, "socketMode")+" "+quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
 	w.ExternalURL = externalURL(d.collector, n.Get("externalUrl"))
@@ -71,8 +73,8 @@ func readWeb(d *decoder, n *Node, defaultSocket string, root bool) *Web {
 const maxExternalURL = 512
 
 // externalURL returns web.externalUrl in ASCII, without a final slash; "" if it is absent or invalid.
-func externalURL(out *collector, n *Node) string {
-	if !n.Is(Scalar) || n.Blank() {
+func externalURL(out *collector, n *tree.Node) string {
+	if !n.Is(tree.Scalar) || n.Blank() {
 		return ""
 	}
 	u, err := url.Parse(n.Text)
@@ -87,17 +89,17 @@ func externalURL(out *collector, n *Node) string {
 	default:
 		return strings.TrimRight(u.String(), "/")
 	}
-	out.fail(n.Pos, "web.externalUrl", Spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
+	out.fail(n.Pos, "web.externalUrl", tree.Spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
 	return ""
 }
 
 // readListeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
 // and warns about a socket that every account can use without a token.
-func (w *Web) readListeners(d *decoder, n *Node, root bool) {
+func (w *Web) readListeners(d *decoder, n *tree.Node, root bool) {
 	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
-	setToken := "set " + Spell(n, authTokenName)
+	setToken := "set " + tree.Spell(n, authTokenName)
 	for i, item := range n.Get("listen").Elements() {
-		if item.Kind != Scalar {
+		if item.Kind != tree.Scalar {
 			continue
 		}
 		key := "web.listen[" + strconv.Itoa(i) + "]"
@@ -120,7 +122,7 @@ func (w *Web) readListeners(d *decoder, n *Node, root bool) {
 				d.warn(n.Get("socketMode").Pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
 			}
 		case w.Anonymous == "" && !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
-			d.note(item.Pos, key, "there is no token, so this address refuses other machines", setToken+" or "+Spell(n, "anonymousScopes"))
+			d.note(item.Pos, key, "there is no token, so this address refuses other machines", setToken+" or "+tree.Spell(n, "anonymousScopes"))
 		}
 	}
 }
@@ -151,18 +153,18 @@ func parseListener(text string) (Listener, string) {
 
 // readTokens reads authToken and tokens. An unreadable token is only a warning, because jobs must run even
 // if the API cannot start.
-func (w *Web) readTokens(d *decoder, n *Node) {
-	if a := n.Get("authToken"); a.Is(Mapping) {
+func (w *Web) readTokens(d *decoder, n *tree.Node) {
+	if a := n.Get("authToken"); a.Is(tree.Mapping) {
 		w.Tokens = append(w.Tokens, Token{Name: authTokenName, Scope: ScopeOperate, Secret: secretOf(a)})
-		tokenWarning(d, a, "web.authToken", Spell(a, "authToken"))
+		tokenWarning(d, a, "web.authToken", tree.Spell(a, "authToken"))
 	}
 	tokens := n.Get("tokens")
-	if tokens.Is(List) && len(tokens.Items) == 0 {
+	if tokens.Is(tree.List) && len(tokens.Items) == 0 {
 		d.fail(tokens.Pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.Elements() {
-		if item.Kind != Mapping {
+		if item.Kind != tree.Mapping {
 			continue
 		}
 		key := "web.tokens[" + strconv.Itoa(i) + "]"
@@ -176,7 +178,7 @@ func (w *Web) readTokens(d *decoder, n *Node) {
 		names[t.Name] = true
 		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
-			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+Spell(item, "fromFile")+" or "+Spell(item, "fromEnvVar"))
+			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+tree.Spell(item, "fromFile")+" or "+tree.Spell(item, "fromEnvVar"))
 		case 1:
 			tokenWarning(d, item, key, "the token "+quote(t.Name))
 		default:
@@ -193,17 +195,17 @@ func Scopes() []string { return slices.Clone(webKeys.key("tokens").elem.key("sco
 const maxTokenJobs = 1000
 
 // tokenJobs reads the job name patterns of a token.
-func tokenJobs(out *collector, n *Node, key string) []string {
-	if n.Is(List) && (len(n.Items) == 0 || len(n.Items) > maxTokenJobs) {
+func tokenJobs(out *collector, n *tree.Node, key string) []string {
+	if n.Is(tree.List) && (len(n.Items) == 0 || len(n.Items) > maxTokenJobs) {
 		out.fail(n.Pos, key, "jobs has "+strconv.Itoa(len(n.Items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
 	}
 	return jobPatterns(out, n, key)
 }
 
 // jobPatterns reads a list of job name patterns.
-func jobPatterns(out *collector, n *Node, key string) (patterns []string) {
+func jobPatterns(out *collector, n *tree.Node, key string) (patterns []string) {
 	for i, item := range n.Elements() {
-		if item.Kind == Scalar && (item.Text == "" || strings.ContainsFunc(item.Text, unicode.IsControl)) {
+		if item.Kind == tree.Scalar && (item.Text == "" || strings.ContainsFunc(item.Text, unicode.IsControl)) {
 			out.fail(item.Pos, key+"["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
 		}
 		patterns = append(patterns, item.Text)
@@ -212,18 +214,18 @@ func jobPatterns(out *collector, n *Node, key string) (patterns []string) {
 }
 
 // tokenWarning warns of a token that cannot be read, which keeps the API down.
-func tokenWarning(d *decoder, n *Node, key, what string) {
+func tokenWarning(d *decoder, n *tree.Node, key, what string) {
 	if err := d.disk.resolve(n, key); err != nil {
 		d.warn(n.Pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
 	}
 }
 
-func (m *Metrics) read(d *decoder, n *Node) {
+func (m *Metrics) read(d *decoder, n *tree.Node) {
 	d.decode(n, webKeys.key("metrics").other, "web.metrics.", m)
 	m.DurationBuckets = DefaultBuckets()
 	boolOf(n, &m.Enabled)
 	buckets := n.Get("durationBuckets")
-	if !buckets.Is(List) {
+	if !buckets.Is(tree.List) {
 		return
 	}
 	m.DurationBuckets = nil
@@ -235,12 +237,12 @@ func (m *Metrics) read(d *decoder, n *Node) {
 		}
 		if !(v > last) || math.IsInf(v, 0) {
 			d.fail(item.Pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
-				Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.Text)+" is not", "")
+				tree.Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.Text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)
 	}
 	if len(buckets.Items) == 0 {
-		d.fail(buckets.Pos, "web.metrics.durationBuckets", Spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
+		d.fail(buckets.Pos, "web.metrics.durationBuckets", tree.Spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
 	}
 }

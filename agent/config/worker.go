@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -24,7 +25,7 @@ func (r Role) Equal(other Role) bool {
 }
 
 // readRole sets the role for which the jobs are loaded, and adds its tags. The cluster section has been read.
-func (l *loader) readRole(top *Node) {
+func (l *loader) readRole(top *tree.Node) {
 	c := l.cfg.Cluster
 	if !c.HasRoster() {
 		return
@@ -89,7 +90,7 @@ func (jr *jobReader) outline(r rawJob) *jobspec.Job {
 		DAG:           r.dag,
 		After:         texts(all.Get("after").Elements()),
 		Nodes:         texts(all.Get("nodes").Elements()),
-		Uses:          lists.Map(all.Get("uses").Elements(), func(name *Node) history.Limit { return jr.limits[name.Text].Limit }),
+		Uses:          lists.Map(all.Get("uses").Elements(), func(name *tree.Node) history.Limit { return jr.limits[name.Text].Limit }),
 		ClusterPolicy: cmp.Or(election.Policy(all.Str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
 	}
 	boolOf(all.Get("approval"), &job.Approval)

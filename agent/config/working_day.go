@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -10,7 +11,7 @@ import (
 func (b *jobBuilder) workingDay() {
 	n, s := b.all.Get("workingDay"), b.job.Schedule
 	switch {
-	case !n.Is(Scalar) || !jobKeys.key("workingDay").accepts(n.Text): // absent, or reported by the checker
+	case !n.Is(tree.Scalar) || !jobKeys.key("workingDay").accepts(n.Text): // absent, or reported by the checker
 	case n.Text == "none":
 	case len(b.job.After) > 0:
 		b.noEffect(b.own, "", "on a job with after", "set this key on the first job of the chain", "workingDay")
@@ -18,7 +19,7 @@ func (b *jobBuilder) workingDay() {
 	case !s.Timed():
 		b.noEffect(b.own, "", "on a job with the schedule "+s.String(), "remove it", "workingDay")
 	case !s.HasFields():
-		b.fail(n.Pos, "workingDay", Spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
+		b.fail(n.Pos, "workingDay", tree.Spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
 			`write fields such as "0 18 LW * *", or set the key only for other jobs`)
 	default:
 		b.job.Schedule = s.OnWorkingDays(schedule.Direction(n.Text))
@@ -27,7 +28,7 @@ func (b *jobBuilder) workingDay() {
 
 // noteDroppedMonth suggests workingDay if except removes a firing of a monthly schedule within the next year. n is the
 // value of except.
-func (b *jobBuilder) noteDroppedMonth(n *Node) {
+func (b *jobBuilder) noteDroppedMonth(n *tree.Node) {
 	s, loc, now := b.job.Schedule, b.job.Location, b.host.now
 	if loc == nil || s.Direction() != "" || !s.HasFields() {
 		return

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
@@ -12,10 +13,10 @@ import (
 // The error also keeps an agent from starting. The agent cannot use any part of such a file, because settings such as
 // tokens and peers grant access too. It cannot skip the file either. The file may contain the cluster section, or may
 // have lost it, and the agent would then repeat the jobs of its cluster.
-func (r *fileReader) refusesWritable(src *Source) bool {
+func (r *fileReader) refusesWritable(src *tree.Source) bool {
 	writable, ok := errors.AsType[writableError](r.checkWritable(src.Path))
 	if ok {
-		r.fail(InFile(src.Name), "", writable.Error(), writable.hint())
+		r.fail(tree.InFile(src.Name), "", writable.Error(), writable.hint())
 	}
 	return ok
 }

@@ -14,12 +14,13 @@ import (
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
+	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
 // holds nothing but comments.
-func parseYAML(src *Source) (*Node, Diagnostics) {
+func parseYAML(src *tree.Source) (*tree.Node, Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
@@ -32,7 +33,7 @@ func parseYAML(src *Source) (*Node, Diagnostics) {
 }
 
 // document converts the only document of a text. The error is one of the YAML library.
-func (c *yamlConverter) document(text io.Reader) (*Node, error) {
+func (c *yamlConverter) document(text io.Reader) (*tree.Node, error) {
 	var doc, second yaml.Node
 	loader, err := yaml.NewLoader(text, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	if err == nil {
@@ -61,17 +62,17 @@ func (c *yamlConverter) document(text io.Reader) (*Node, error) {
 }
 
 // explainYAML turns a syntax error of the YAML library into a problem with a hint.
-func explainYAML(src *Source, err error) Diagnostic {
+func explainYAML(src *tree.Source, err error) Diagnostic {
 	le, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
-		return syntaxError(Pos{Src: src}, "invalid YAML: "+err.Error(), "")
+		return syntaxError(tree.Pos{Src: src}, "invalid YAML: "+err.Error(), "")
 	}
-	at := Pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
+	at := tree.Pos{Src: src, Line: int32(le.Mark.Line), Column: int32(le.Mark.Column)}
 	if strings.HasPrefix(le.ContextMsg, "while scanning an alias") || strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") {
-		at = Pos{src, int32(le.ContextMark.Line), int32(le.ContextMark.Column)}
+		at = tree.Pos{Src: src, Line: int32(le.ContextMark.Line), Column: int32(le.ContextMark.Column)}
 	}
 	if at.Line == 0 {
-		at = Pos{Src: src}
+		at = tree.Pos{Src: src}
 	}
 	line, rest := src.Line(int(at.Line)), at.Rest()
 	indented := strings.TrimLeft(line, " ")
@@ -114,15 +115,15 @@ func explainYAML(src *Source, err error) Diagnostic {
 
 // unicodeSpace finds a Unicode space or format character in a line or the one above. YAML does not treat
 // these as whitespace.
-func unicodeSpace(src *Source, line int32) (at Pos, name string) {
+func unicodeSpace(src *tree.Source, line int32) (at tree.Pos, name string) {
 	for _, n := range []int32{line - 1, line} {
 		for i, r := range []rune(src.Line(int(n))) {
 			if readfile.Invisible(r) {
-				return Pos{src, n, int32(i) + 1}, fmt.Sprintf("character %U", r)
+				return tree.Pos{Src: src, Line: n, Column: int32(i) + 1}, fmt.Sprintf("character %U", r)
 			}
 		}
 	}
-	return Pos{}, ""
+	return tree.Pos{}, ""
 }
 
 // yamlConverter turns YAML nodes into nodes.
@@ -134,28 +135,28 @@ type yamlConverter struct {
 	broken   bool // the tree is incomplete and must not be validated
 }
 
-func newYAMLConverter(src *Source) *yamlConverter {
+func newYAMLConverter(src *tree.Source) *yamlConverter {
 	return &yamlConverter{src: src, index: map[mappingKey]int{}, anchors: map[*yaml.Node]*anchor{}}
 }
 
 // anchor is a converted node that aliases can refer to.
 type anchor struct {
-	node   *Node // nil during its conversion
+	node   *tree.Node // nil during its conversion
 	values int
 }
 
-func (c *yamlConverter) pos(n *yaml.Node) Pos {
-	return Pos{c.src, int32(n.Line), int32(n.Column)}
+func (c *yamlConverter) pos(n *yaml.Node) tree.Pos {
+	return tree.Pos{Src: c.src, Line: int32(n.Line), Column: int32(n.Column)}
 }
 
 // abort is fail for errors after which the tree is not validated.
-func (c *yamlConverter) abort(n *yaml.Node, message string) *Node {
+func (c *yamlConverter) abort(n *yaml.Node, message string) *tree.Node {
 	c.broken = true
 	return c.fail(c.pos(n), message, "")
 }
 
 // convert converts a node. One with an anchor is converted once, and shared by its aliases.
-func (c *yamlConverter) convert(n *yaml.Node, depth int) *Node {
+func (c *yamlConverter) convert(n *yaml.Node, depth int) *tree.Node {
 	if n.Anchor == "" {
 		return c.value(n, depth)
 	}
@@ -170,8 +171,8 @@ func (c *yamlConverter) convert(n *yaml.Node, depth int) *Node {
 	return a.node
 }
 
-func (c *yamlConverter) value(n *yaml.Node, depth int) *Node {
-	out := &Node{Pos: c.pos(n)}
+func (c *yamlConverter) value(n *yaml.Node, depth int) *tree.Node {
+	out := &tree.Node{Pos: c.pos(n)}
 	switch {
 	case n.Style&yaml.TaggedStyle == 0:
 	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
@@ -187,7 +188,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *Node {
 	case n.Kind == yaml.MappingNode:
 		c.mapping(n, out, depth+1)
 	case n.Kind == yaml.SequenceNode:
-		out.Kind, out.Items = List, make([]*Node, len(n.Content))
+		out.Kind, out.Items = tree.List, make([]*tree.Node, len(n.Content))
 		for i, item := range n.Content {
 			out.Items[i] = c.convert(item, depth+1)
 		}
@@ -200,12 +201,12 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *Node {
 
 // alias returns the anchored node itself. Nothing is copied, but its values are counted, because every
 // walk of the tree visits all of them.
-func (c *yamlConverter) alias(n *yaml.Node, depth int) *Node {
+func (c *yamlConverter) alias(n *yaml.Node, depth int) *tree.Node {
 	if a := c.anchors[n.Alias]; a != nil && a.node == nil {
 		return c.abort(n, "the alias *"+n.Value+" refers to itself")
 	}
 	if c.expanded > maxValues {
-		return &Node{Pos: c.pos(n)} // already reported
+		return &tree.Node{Pos: c.pos(n)} // already reported
 	}
 	before := c.values
 	out := c.convert(n.Alias, depth)
@@ -215,8 +216,8 @@ func (c *yamlConverter) alias(n *yaml.Node, depth int) *Node {
 	return out
 }
 
-func (c *yamlConverter) mapping(n *yaml.Node, out *Node, depth int) {
-	out.Kind, out.Entries = Mapping, make([]Entry, 0, len(n.Content)/2)
+func (c *yamlConverter) mapping(n *yaml.Node, out *tree.Node, depth int) {
+	out.Kind, out.Entries = tree.Mapping, make([]tree.Entry, 0, len(n.Content)/2)
 	var merges []*yaml.Node
 	for pair := range slices.Chunk(n.Content, 2) {
 		k, at := cmp.Or(pair[0].Alias, pair[0]), c.pos(pair[0])
@@ -237,13 +238,13 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *Node, depth int) {
 			}
 		default:
 			c.values++
-			c.append(out, Entry{k.Value, at, c.convert(pair[1], depth)})
+			c.append(out, tree.Entry{Key: k.Value, Pos: at, Value: c.convert(pair[1], depth)})
 		}
 	}
 	// A merge adds the keys that the mapping does not have yet.
 	for _, m := range merges {
 		for _, part := range c.convert(m, depth).OneOrMany() {
-			if part.Kind != Mapping {
+			if part.Kind != tree.Mapping {
 				c.fail(c.pos(m), "the merge key << needs a mapping or a list of mappings", "write <<: *name")
 			}
 			for _, e := range part.Entries {
