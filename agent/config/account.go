@@ -32,7 +32,7 @@ func (b *jobBuilder) account() {
 		return // only the machine or the container that runs the job needs its account
 	}
 	if runtime.GOOS == "windows" {
-		b.fail(at.Pos, key, key+" cannot be set on Windows", "")
+		b.Fail(at.Pos, key, key+" cannot be set on Windows", "")
 		return
 	}
 	b.disk.watch(passwdFile)
@@ -41,21 +41,21 @@ func (b *jobBuilder) account() {
 	if un != nil {
 		var err error
 		if as, err = b.host.lookupUser(b.job.User); err != nil {
-			b.disable(un, "user", "there is no user "+quote(un.Text)+" on this machine", err)
+			b.disable(un, "user", "there is no user "+Quote(un.Text)+" on this machine", err)
 			return
 		}
 		if as.GID == nil && gn == nil {
 			// Without an account there is no group, and that of the agent may be root's.
 			as.GID = as.UID
 			if *as.UID != 0 && b.host.Root() {
-				b.warn(un.Pos, "user", "no account has the ID "+un.Text+": the job runs with the group "+un.Text, "set group explicitly")
+				b.Warn(un.Pos, "user", "no account has the ID "+un.Text+": the job runs with the group "+un.Text, "set group explicitly")
 			}
 		}
 	}
 	if gn != nil {
 		gid, err := b.host.lookupGroup(b.job.Group)
 		if err != nil {
-			b.disable(gn, "group", "there is no group "+quote(gn.Text)+" on this machine", err)
+			b.disable(gn, "group", "there is no group "+Quote(gn.Text)+" on this machine", err)
 			return
 		}
 		as.GID = &gid
@@ -65,10 +65,10 @@ func (b *jobBuilder) account() {
 	case gn == nil && b.host.IsSelf(*as.UID):
 		as.UID, as.GID, as.Groups = nil, nil, nil // nothing to switch
 	case at.Src.Dialect == tree.Crontab:
-		b.disable(at, key, "only an agent that runs as root can run a job as "+quote(at.Text), nil)
+		b.disable(at, key, "only an agent that runs as root can run a job as "+Quote(at.Text), nil)
 		return
 	default:
-		b.fail(at.Pos, key, key+" needs an agent that runs as root",
+		b.Fail(at.Pos, key, key+" needs an agent that runs as root",
 			"run this command as root; validate -bundle checks a directory of jobs for a different machine")
 		return
 	}
@@ -82,13 +82,13 @@ func (b *jobBuilder) account() {
 // the configuration again when the account or the file appears.
 func (b *jobBuilder) disable(n *tree.Node, key, reason string, cause error) {
 	if cause != nil && !errors.Is(cause, errNoEntry) {
-		reason = "the " + key + " " + quote(n.Text) + " cannot be looked up: " + cause.Error()
+		reason = "the " + key + " " + Quote(n.Text) + " cannot be looked up: " + cause.Error()
 	}
 	warning := Diagnostic{Severity: Warning, Key: key, Message: reason + ": the job is disabled", Ignored: b.job.Enabled}
 	if b.job.Enabled {
 		b.job.Enabled, b.job.DisabledReason = false, reason
 	}
-	b.add(n.Pos, warning)
+	b.Add(n.Pos, warning)
 }
 
 // parseID reads the number of a user or group.

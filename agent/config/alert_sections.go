@@ -177,7 +177,7 @@ func (l *loader) unreadableSecret(n *tree.Node, key string, err error) {
 	if l.sources.Trial {
 		d.Severity, d.Ignored = Error, false
 	}
-	l.add(n.Pos, d)
+	l.Add(n.Pos, d)
 }
 
 // addAlertSection checks the top-level entry notify, onProblem or heartbeat, whose field is k, and adds it to a file.
@@ -200,14 +200,14 @@ func (r *fileReader) addAlertSection(f *file, c checker, e tree.Entry, k *field)
 // refuseDuplicate reports a top-level entry whose key an earlier entry has, perhaps in a different spelling.
 func (l *loader) refuseDuplicate(e, first *tree.Entry) {
 	if e.Value.IsShort() == first.Value.IsShort() {
-		l.fail(e.Pos, e.Key, "duplicate key "+tree.Spell(e.Value, e.Key)+", first defined at "+fileLine(first.Pos), "keep one of the two")
+		l.Fail(e.Pos, e.Key, "duplicate key "+tree.Spell(e.Value, e.Key)+", first defined at "+fileLine(first.Pos), "keep one of the two")
 		return
 	}
 	hint := "move notify into the section: onProblem: {notify: ...}"
 	if e.Pos.Src.Dialect == tree.HCL {
 		hint = "move notify into the section: on_problem { notify = ... }"
 	}
-	l.fail(e.Pos, e.Key, tree.Spell(e.Value, e.Key)+" cannot be combined with "+tree.Spell(first.Value, e.Key)+" at "+fileLine(first.Pos), hint)
+	l.Fail(e.Pos, e.Key, tree.Spell(e.Value, e.Key)+" cannot be combined with "+tree.Spell(first.Value, e.Key)+" at "+fileLine(first.Pos), hint)
 }
 
 // walkAsWritten is walkAlert for messages. visit also gets the path of a value as the file has it.
@@ -244,7 +244,7 @@ func (r *fileReader) refuseWrittenSecrets(e *tree.Entry) {
 		case !n.Is(tree.Scalar) || !isWrittenSecret(path, n.Text):
 			return true
 		}
-		r.add(n.Pos, Diagnostic{Severity: Error, Key: path, Hint: hint, hidden: true,
+		r.Add(n.Pos, Diagnostic{Severity: Error, Key: path, Hint: hint, HideLine: true,
 			Message: written + " contains a secret, and every member of the cluster receives the applied files"})
 		return false
 	})

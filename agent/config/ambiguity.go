@@ -43,14 +43,14 @@ func (r ambiguityRule) mark(out *collector, a ambiguity) {
 	// A node cannot tell a rollback from a new version, and must load the version on which the cluster has agreed.
 	signed := a.at.Src != nil && bundleOf(a.at.Src) != nil && bundleOf(a.at.Src).dirs == nil
 	if r.refuses && !signed && !r.inEffect.sums[sum] {
-		out.fail(a.at, a.key, a.message, a.hint)
+		out.Fail(a.at, a.key, a.message, a.hint)
 		out.ambiguous++
 		return
 	}
-	out.warn(a.at, a.key, a.message, a.hint)
+	out.Warn(a.at, a.key, a.message, a.hint)
 	if r.accepted.sums == nil {
 		r.accepted.sums = map[[sha256.Size]byte]bool{}
-		r.accepted.first = Diagnostic{Severity: Warning, Line: int(a.at.Line), Job: out.inJob, Key: a.key, Message: a.message, Hint: a.hint}
+		r.accepted.first = Diagnostic{Severity: Warning, Line: int(a.at.Line), Job: out.InJob, Key: a.key, Message: a.message, Hint: a.hint}
 		if a.at.Src != nil {
 			r.accepted.first.File = a.at.Src.Name
 		}

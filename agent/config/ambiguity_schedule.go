@@ -30,10 +30,10 @@ func (b *jobBuilder) checkSixthField(n *tree.Node, s *schedule.Schedule) {
 	if len(resolved) != 6 || resolved[5] != "*" && resolved[5] != "*/1" {
 		return
 	}
-	hint := "to keep these times, write " + quote(strings.Join(resolved[:5], " "))
+	hint := "to keep these times, write " + Quote(strings.Join(resolved[:5], " "))
 	seven := strings.Join(strings.Fields(n.Text), " ") + " *"
 	if _, err := b.schedules.parse(ResolveHashed(seven, b.job.Name), b.job.DayMatch); err == nil {
-		hint += "; if the first field is meant as seconds, write " + quote(seven)
+		hint += "; if the first field is meant as seconds, write " + Quote(seven)
 	}
 	b.ambiguous(n, "schedule", "the sixth field is the year, so the first field is the minute and not the second", hint)
 }
@@ -53,8 +53,8 @@ func (b *jobBuilder) checkOmittedFields(n *tree.Node) {
 		}
 	}
 	if len(omitted) > 0 {
-		b.ambiguous(n, "schedule", "the schedule does not set the "+andList(omitted)+", so it fires every "+omitted[0]+" while the other fields match",
-			"to keep that, add "+andList(every)+"; to fire once, add "+andList(once))
+		b.ambiguous(n, "schedule", "the schedule does not set the "+AndList(omitted)+", so it fires every "+omitted[0]+" while the other fields match",
+			"to keep that, add "+AndList(every)+"; to fire once, add "+AndList(once))
 	}
 }
 
@@ -67,7 +67,7 @@ func assignment(n *tree.Node, key, value string) string {
 		return key + ": " + value
 	}
 	if hclWord().MatchString(value) {
-		value = quote(value)
+		value = Quote(value)
 	}
 	return tree.Spell(n, key) + " = " + value
 }

@@ -41,7 +41,7 @@ func (l *loader) applied(all *tree.Node) []*file {
 	}
 	b, err := l.sources.Applied(l.dataDir(all))
 	if err != nil {
-		l.fail(section.Pos, "apply", err.Error(), "apply the files again")
+		l.Fail(section.Pos, "apply", err.Error(), "apply the files again")
 	}
 	if b == nil {
 		return nil
@@ -58,11 +58,11 @@ func (l *loader) apply(e *tree.Entry) *Apply {
 	const elsewhere = "use a ConfigMap or configuration management to change the jobs; yacron2 plan works without this section"
 	switch c := l.cfg.Cluster; {
 	case c != nil && c.Backend != backendGossip:
-		l.fail(e.Pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
+		l.Fail(e.Pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
-		l.fail(e.Pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+tree.Spell(e.Value, "electLeader")+" to true")
+		l.Fail(e.Pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+tree.Spell(e.Value, "electLeader")+" to true")
 	case l.inMemory():
-		l.warn(e.Pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
+		l.Warn(e.Pos, "apply", "apply needs a dataDir: without it, the agent does not start", needsDataDirHint)
 	}
 	n := e.Value.Get("signers")
 	a := &Apply{Cluster: e.Value.Str("cluster")}
@@ -73,7 +73,7 @@ func (l *loader) apply(e *tree.Entry) *Apply {
 	l.disk.watch(a.Signers)
 	text, err := readfile.Regular(l.disk.locate(a.Signers), MaxSignersSize)
 	if err != nil {
-		l.warn(n.Pos, "apply.signers", "cannot read "+quote(n.Text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
+		l.Warn(n.Pos, "apply.signers", "cannot read "+Quote(n.Text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
@@ -100,7 +100,7 @@ func signers(out *collector, name string, text []byte) (keys []Signer) {
 	at := tree.InFile(name) // without its text: it may be a private key by mistake
 	text = tree.UnixLines(readfile.UTF8(text))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
-		out.fail(at, "apply.signers", "this is a private key", hint)
+		out.Fail(at, "apply.signers", "this is a private key", hint)
 		return nil
 	}
 	for line := range bytes.Lines(text) {
@@ -112,11 +112,11 @@ func signers(out *collector, name string, text []byte) (keys []Signer) {
 		key, comment, options, _, err := ssh.ParseAuthorizedKey(line)
 		switch {
 		case err != nil:
-			out.fail(at, "apply.signers", "this line is not an SSH public key", hintInvisible(string(line), hint))
+			out.Fail(at, "apply.signers", "this line is not an SSH public key", HintInvisible(string(line), hint))
 		case len(options) > 0:
-			out.fail(at, "apply.signers", "options and principals before the key are not supported", hintInvisible(string(line), hint))
+			out.Fail(at, "apply.signers", "options and principals before the key are not supported", HintInvisible(string(line), hint))
 		case !slices.Contains(signerTypes, key.Type()):
-			out.fail(at, "apply.signers", "keys of the type "+quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
+			out.Fail(at, "apply.signers", "keys of the type "+Quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
 		default:
 			keys = append(keys, Signer{key, comment})
 		}

@@ -9,7 +9,7 @@ import "github.com/yacron2/yacron2/agent/config/tree"
 // awaitVersion disables a job until a version is applied. unknown describes the reference at the position.
 func (jr *jobReader) awaitVersion(r *rawJob, at tree.Pos, key, unknown string) {
 	reason := unknown + ", and no applied version is loaded"
-	jr.add(at, Diagnostic{
+	jr.Add(at, Diagnostic{
 		Severity: Warning, Job: r.job.Name, Key: key, Ignored: r.job.Enabled,
 		Message: reason + ": the job is disabled",
 		Hint:    "check the spelling of the name; if the name is defined in the applied files, this warning goes away once they are loaded",
@@ -23,7 +23,7 @@ func (jr *jobReader) awaitVersion(r *rawJob, at tree.Pos, key, unknown string) {
 
 // detach disables a step whose chain lacks the job named missing, and makes it a job of its own without firings.
 func (c *chains) detach(r *rawJob, missing string) {
-	c.awaitVersion(r, r.own.Get("after").Pos, "after", "its chain refers to the unknown job "+quote(missing))
+	c.awaitVersion(r, r.own.Get("after").Pos, "after", "its chain refers to the unknown job "+Quote(missing))
 	c.detached[r] = missing
 	r.job.After = nil
 	r.job.ScheduleText = "manual"

@@ -59,7 +59,7 @@ func Pack(dirs []string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 		if len(files) == 0 {
 			problem = "this directory has no files that end in .yaml, .yml, .hcl or .crontab"
 		}
-		l.fail(tree.InFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
+		l.Fail(tree.InFile(b.Name), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
 	}
 	definitions, diags := l.define(files)
 	if diags.HasErrors() {
@@ -137,7 +137,7 @@ func (r *fileReader) openBundled(b *Bundle, name string, include *tree.Node) *fi
 	}
 	f := r.read(src)
 	if infoOf(src).secretAt.Line > 0 {
-		r.warn(infoOf(src).secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
+		r.Warn(infoOf(src).secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
 			"put the secret into a file on the nodes and use "+src.Spell("fromFile")+" or "+src.Spell("fromEnvVar"))
 	}
 	return f
@@ -157,7 +157,7 @@ func (b *Bundle) shown(name string) string {
 func within(out *collector, n *tree.Node, key string) string {
 	name, err := nameOf(n.Src, n)
 	if err != nil {
-		out.fail(n.Pos, key, key+": "+quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
+		out.Fail(n.Pos, key, key+": "+Quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
 	}
 	return name
@@ -168,9 +168,9 @@ func (r *fileReader) belongsToHost(f *file, e tree.Entry) bool {
 	if bundleOf(f.src) == nil || slices.Contains(bundleKeys, e.Key) || fileKeys.key(e.Key) == nil && e.Key != "state" {
 		return false
 	}
-	r.add(e.Pos, Diagnostic{Severity: Error, Key: e.Key,
+	r.Add(e.Pos, Diagnostic{Severity: Error, Key: e.Key,
 		Message: f.src.Spell(e.Key) + " belongs to the host, and cannot be applied",
-		Hint:    "move it to the configuration of each node; applied files may contain only " + andList(bundleKeys)})
+		Hint:    "move it to the configuration of each node; applied files may contain only " + AndList(bundleKeys)})
 	return true
 }
 
@@ -184,7 +184,7 @@ func (b *jobBuilder) checkMachine() {
 		return
 	}
 	if cause := b.job.DisabledReason; cause != "" && !b.lacksFile {
-		b.fail(cmp.Or(b.all.Get("user"), b.all.Get("group")).Pos, "user", cause, "add it, or restrict the job with nodes")
+		b.Fail(cmp.Or(b.all.Get("user"), b.all.Get("group")).Pos, "user", cause, "add it, or restrict the job with nodes")
 	}
 	b.all.Each(b.checkSecretFile)
 }
@@ -197,7 +197,7 @@ func (b *jobBuilder) checkSecretFile(n *tree.Node) bool {
 	b.checkedSecrets[n] = true // defaults are shared by many jobs
 	if file := n.Str("fromFile"); file != "" {
 		if _, err := (Secret{FromFile: file}).ResolveForReport(); err != nil {
-			b.fail(n.Get("fromFile").Pos, "fromFile", "cannot read the secret file "+quote(file)+": "+reason(err), "create it on each node that may run the job")
+			b.Fail(n.Get("fromFile").Pos, "fromFile", "cannot read the secret file "+Quote(file)+": "+reason(err), "create it on each node that may run the job")
 		}
 	}
 	return true

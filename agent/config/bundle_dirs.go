@@ -31,7 +31,7 @@ func (l *loader) openDirs(dirs []string) (*Bundle, []*file) {
 	for _, dir := range dirs {
 		root, err := os.OpenRoot(dir)
 		if err != nil {
-			l.fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
+			l.Fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
 			return b, nil
 		}
 		b.dirs = append(b.dirs, root)

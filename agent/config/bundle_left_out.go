@@ -31,9 +31,9 @@ func (b *Bundle) noteLeftOut(out *collector) {
 		text, _ := readfile.Regular(b.shown(name), MaxFileSize) // an unreadable file shows no jobs
 		hasJobs := isCrontabName(entry.Name()) && len(text) > 0 || jobSection().Match(readfile.UTF8(text))
 		if hasJobs && !packed[string(text)] {
-			out.add(tree.InFile(b.shown(name)), Diagnostic{Severity: Note, Key: "include", Ignored: true,
+			out.Add(tree.InFile(b.shown(name)), Diagnostic{Severity: Note, Key: "include", Ignored: true,
 				Message: "the jobs of this file are not applied, because no file includes it",
-				Hint:    "add include: [" + quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
+				Hint:    "add include: [" + Quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
 		}
 		return nil
 	}

@@ -28,7 +28,7 @@ func (b *jobBuilder) refuseUnshippedProgram() {
 		besideJob, _ := nameOf(b.own.Src, withText(command, program))
 		if bundleOf(b.own.Src).hasOnDisk(besideJob) || bundleOf(b.own.Src).hasOnDisk(path.Clean(program)) {
 			name := path.Clean(program)
-			b.fail(command.Pos, "command", quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
+			b.Fail(command.Pos, "command", Quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
 				"to deploy it with the job, write script: "+name+", or list it in files and start $"+jobfiles.Variable+"/"+name)
 		}
 	}
@@ -59,7 +59,7 @@ func (l *loader) warnOfLacks(jobs []rawJob) {
 	for _, r := range jobs {
 		if reason := lacks[r.job.Name]; reason != "" {
 			at := cmp.Or(r.commandValue(), r.own)
-			l.add(at.Pos, Diagnostic{Severity: Warning, Job: r.job.Name, Key: "command", Message: "the job cannot start: " + reason,
+			l.Add(at.Pos, Diagnostic{Severity: Warning, Job: r.job.Name, Key: "command", Message: "the job cannot start: " + reason,
 				Hint: "correct the job, provide what is missing before the job is due, or restrict the job with nodes"})
 		}
 	}

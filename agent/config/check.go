@@ -43,7 +43,7 @@ func (c checker) at(steps ...step) checker {
 }
 
 func (c checker) fail(at tree.Pos, message, hint string) {
-	c.out.add(at, Diagnostic{Severity: Error, Key: pathString(c.path), Message: message, Hint: hint})
+	c.out.Add(at, Diagnostic{Severity: Error, Key: pathString(c.path), Message: message, Hint: hint})
 }
 
 // name returns the last key of the path as the file spells it, for messages.
@@ -145,10 +145,10 @@ func (c checker) mismatch(n *tree.Node, f *field) {
 	}
 	got := describeOrNothing(n)
 	if n.Kind == tree.Scalar && !n.Blank() && f.showsValue() {
-		got = quote(n.Text)
+		got = Quote(n.Text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
-	c.out.add(n.Pos, d)
+	c.out.Add(n.Pos, d)
 }
 
 func describeOrNothing(n *tree.Node) string {
@@ -176,17 +176,17 @@ func (c checker) mismatchHint(n *tree.Node, f *field) string {
 	case n.Blank() && inYAML && f.kind == listKind:
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
 	case f.name == "backend":
-		return didYouMean(n.Text, f.enum, migrationHints["cluster."+n.Text])
+		return DidYouMean(n.Text, f.enum, migrationHints["cluster."+n.Text])
 	case f.pairs && inYAML:
 		return "write each variable as NAME: TEXT"
 	case f.kind == enumKind:
-		return cmp.Or(foreignValueHint(f, n.Text), didYouMean(n.Text, f.enum, ""))
+		return cmp.Or(foreignValueHint(f, n.Text), DidYouMean(n.Text, f.enum, ""))
 	case f == reportKeys:
 		return "for a URL, write notify in place of report"
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
-		return "write " + f.keys[0].spelled(c.src.Dialect) + ": " + quote(n.Text)
+		return "write " + f.keys[0].spelled(c.src.Dialect) + ": " + Quote(n.Text)
 	case f.kind == mapKind && len(f.keys) <= 8:
-		return "valid keys: " + andList(f.keyNames(c.src.Dialect))
+		return "valid keys: " + AndList(f.keyNames(c.src.Dialect))
 	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
 		return "write a list in brackets, such as [a, b], and quote entries that contain a comma"
 	case f.kind == durationKind && !f.whole:
@@ -205,13 +205,13 @@ func (c checker) freeMap(n *tree.Node, f *field) bool {
 		if f.elem != nil && (e.Value.Kind == tree.Mapping || f.elem.kind == listKind) {
 			ok = c.at(step{key: e.Key}).check(e.Value, f.elem) && ok
 		} else if e.Value.Kind != tree.Scalar {
-			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}
+			d := Diagnostic{Severity: Error, Key: pathString(c.path), HideLine: f.sensitive}
 			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
 			} else {
-				d.Message = c.name(f) + ": the value of " + quote(e.Key) + " must be " + cmp.Or(f.elem, freeValue).noun()
+				d.Message = c.name(f) + ": the value of " + Quote(e.Key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
-			c.out.add(e.Value.Pos, d)
+			c.out.Add(e.Value.Pos, d)
 			ok = false
 		} else if infoOf(c.src).public && f.sensitive && sensitive.ClearHeader(e.Key) {
 			infoOf(c.src).secretAt = e.Value.Pos
@@ -242,12 +242,12 @@ func (c checker) mapping(n *tree.Node, f *field) bool {
 		if f == jobKeys {
 			what = "this job"
 		}
-		c.fail(n.Pos, what+" is missing the "+plural(missing, "key ", "keys ")+andList(missing), "")
+		c.fail(n.Pos, what+" is missing the "+plural(missing, "key ", "keys ")+AndList(missing), "")
 		ok = false
 	}
 	if f.kind == secretKind {
 		if sources, last := secretSources(n); len(sources) > 1 {
-			c.fail(last, c.name(f)+" has more than one source: "+andList(sources), "keep one of them")
+			c.fail(last, c.name(f)+" has more than one source: "+AndList(sources), "keep one of them")
 			ok = false
 		}
 	}
@@ -265,7 +265,7 @@ func (c checker) unknown(e tree.Entry, f *field) {
 	var names, places []string
 	var nested, foreign string
 	inJob := f == jobKeys || f == fileKeys.key("defaults")
-	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
+	if takesSecret || !c.out.DropsErrors() { // near a secret, the message depends on the hint
 		meant, names, places = f.alias(e.Key), spelledAll(f.writable(), d), keyPaths(e.Key, d)
 		nested = f.nestedAlias(e.Key, d)
 		if inJob {
@@ -284,7 +284,7 @@ func (c checker) unknown(e tree.Entry, f *field) {
 	case foreign != "":
 		hint = foreign
 	case f == overrideKeys && isJobKey:
-		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
+		hint = "an override can set only " + AndList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && fileKeys.key("defaults").writtenKey(e.Key) != nil:
@@ -309,12 +309,12 @@ func (c checker) unknown(e tree.Entry, f *field) {
 	} else if len(c.path) > 0 {
 		where = " in " + c.name(f)
 	}
-	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.Key) + where, Hint: hint}
-	if !plainKey(e.Key) || takesSecret && (!guided || e.Value.Blank()) {
+	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + Quote(e.Key) + where, Hint: hint}
+	if !PlainKey(e.Key) || takesSecret && (!guided || e.Value.Blank()) {
 		// The key is probably a misplaced value, which may be a secret.
 		problem.Key, problem.Message = pathString(c.path), "invalid key"+where
 	}
-	c.out.add(e.Pos, problem)
+	c.out.Add(e.Pos, problem)
 }
 
 // placeHint says where a misplaced key belongs. It chooses the path among places that shares the most leading keys with

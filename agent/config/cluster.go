@@ -34,12 +34,12 @@ func readCluster(d *decoder, s *tree.Node) *Cluster {
 	r.nodeName()
 	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
-		r.fail(s.Get("distribution").Pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease backend always has a leader",
+		r.Fail(s.Get("distribution").Pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease backend always has a leader",
 			"remove the key, and set distribution: spread for the jobs or in defaults instead")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
 		if n := s.Get(block); n != nil && block != c.Backend {
-			r.fail(n.Pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
+			r.Fail(n.Pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
 		}
 	}
 	if c.Backend == backendGossip {
@@ -57,7 +57,7 @@ func readCluster(d *decoder, s *tree.Node) *Cluster {
 	}
 	r.tlsFiles(s.Get(c.Backend).Get("tls"), "cluster."+c.Backend+".tls", TLSStore)
 	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {
-		r.warn(n.Pos, "cluster.electLeader", tree.Spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
+		r.Warn(n.Pos, "cluster.electLeader", tree.Spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
 	when, tlsHint := "on the "+c.Backend+" backend", "this block does not apply to the connection to the store; use "+c.Backend+".tls"
@@ -75,13 +75,13 @@ func (r *clusterReader) nodeName() {
 	key := tree.Spell(at, "nodeName")
 	if c.NodeName != "" {
 		if utf8.RuneCountInString(c.NodeName) > 256 || strings.ContainsFunc(c.NodeName, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			r.fail(at.Pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
+			r.Fail(at.Pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
 		}
 		return
 	}
 	var err error
 	if c.NodeName, err = r.host.Hostname(); err != nil || c.NodeName == "" {
-		r.fail(at.Pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
+		r.Fail(at.Pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
 	}
 }
 
@@ -108,13 +108,13 @@ func (r *clusterReader) gossip() {
 		{"peers", "list the other nodes: peers: [{host: node-b:8443}]"},
 	} {
 		if s.Get(need[0]) == nil {
-			r.fail(s.Pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
+			r.Fail(s.Pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
 		}
 	}
 	t := s.Get("tls")
 	for _, key := range []string{"ca", "cert", "key"} {
 		if n := t.Get(key); n.Blank() {
-			r.fail(n.Pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
+			r.Fail(n.Pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
 		}
 	}
 	files := r.tlsFiles(t, "cluster.tls", TLSNode)
@@ -130,11 +130,11 @@ func (r *clusterReader) withRoster(cause string) {
 	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
 		if n := s.Get(key); n != nil {
-			r.fail(n.Pos, "cluster."+key, tree.Spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
+			r.Fail(n.Pos, "cluster."+key, tree.Spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
 		}
 	}
 	if n := s.Get("electLeader"); n != nil && !c.ElectLeader {
-		r.fail(n.Pos, "cluster.electLeader", "a cluster with "+cause+" always elects a leader", "remove the key")
+		r.Fail(n.Pos, "cluster.electLeader", "a cluster with "+cause+" always elects a leader", "remove the key")
 	}
 	r.noEffect(s, "cluster.", "with "+cause, "remove the key", "verifyPeerNames")
 	c.ElectLeader, g.VerifyPeerNames = true, false
@@ -145,7 +145,7 @@ func (r *clusterReader) confined() {
 	r.withRoster("confined")
 	for _, key := range []string{"advertise", "listen"} {
 		if n := r.section.Get(key); n != nil {
-			r.fail(n.Pos, "cluster."+key, key+" cannot be combined with confined: a confined worker makes only outgoing connections", "remove the key")
+			r.Fail(n.Pos, "cluster."+key, key+" cannot be combined with confined: a confined worker makes only outgoing connections", "remove the key")
 		}
 	}
 	r.noEffect(r.section, "cluster.", "on a confined worker", "run yacron2 cluster tag on a voter", "tags")
@@ -161,12 +161,12 @@ func (r *clusterReader) advertised() {
 		err = errors.New("other nodes cannot connect to a wildcard address")
 	}
 	if err != nil {
-		r.fail(s.Get("advertise").Pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
+		r.Fail(s.Get("advertise").Pos, "cluster.advertise", "advertise "+Quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
 	}
 	if n := s.Get("listen"); n == nil {
 		g.Listen = "*:" + strconv.Itoa(port)
 	} else if _, _, err := splitHostPort(g.Listen); err != nil {
-		r.fail(n.Pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
+		r.Fail(n.Pos, "cluster.listen", "listen "+Quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
 	}
 }
 
@@ -174,15 +174,15 @@ func (r *clusterReader) advertised() {
 func (r *clusterReader) tags() {
 	n := r.section.Get("tags")
 	if !election.TagsFit(r.c.Tags) {
-		r.fail(n.Pos, "cluster.tags", "the tags have more than "+strconv.Itoa(election.MaxTagsLength)+" bytes in total", "use fewer or shorter tags")
+		r.Fail(n.Pos, "cluster.tags", "the tags have more than "+strconv.Itoa(election.MaxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
 	seen := map[string]bool{}
 	for _, item := range n.Elements() {
 		switch {
 		case !election.ValidTag(item.Text):
-			r.fail(item.Pos, "cluster.tags", quote(item.Text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
+			r.Fail(item.Pos, "cluster.tags", Quote(item.Text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
 		case seen[item.Text]:
-			r.fail(item.Pos, "cluster.tags", "duplicate tag "+item.Text, "remove one of them")
+			r.Fail(item.Pos, "cluster.tags", "duplicate tag "+item.Text, "remove one of them")
 		}
 		seen[item.Text] = true
 	}

@@ -26,20 +26,20 @@ func (r *clusterReader) kubernetes(b *tree.Node) {
 	r.c.Kubernetes = k
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.Get("leaseName"); n != nil && (len(n.Text) > 253 || !leaseName().MatchString(n.Text)) {
-		r.fail(n.Pos, "cluster.kubernetes.leaseName", tree.Spell(n, "leaseName")+" "+quote(n.Text)+" is not a valid name for a Lease",
+		r.Fail(n.Pos, "cluster.kubernetes.leaseName", tree.Spell(n, "leaseName")+" "+Quote(n.Text)+" is not a valid name for a Lease",
 			"use at most 253 lower-case letters, digits, dashes and dots; each part between dots must begin and end with a letter or digit")
 	}
 	if n := b.Get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.Text) > 63 || !leaseNamespace().MatchString(n.Text)) {
-		r.fail(n.Pos, "cluster.kubernetes.leaseNamespace", tree.Spell(n, "leaseNamespace")+" "+quote(n.Text)+" is not a valid name for a namespace",
+		r.Fail(n.Pos, "cluster.kubernetes.leaseNamespace", tree.Spell(n, "leaseNamespace")+" "+Quote(n.Text)+" is not a valid name for a namespace",
 			"use at most 63 lower-case letters, digits and dashes, and begin and end with a letter or digit")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
 		n := b.Get("apiServer")
-		r.fail(n.Pos, "cluster.kubernetes.apiServer", tree.Spell(n, "apiServer")+" "+quoteURL(n.Text)+" must begin with https://", "")
+		r.Fail(n.Pos, "cluster.kubernetes.apiServer", tree.Spell(n, "apiServer")+" "+quoteURL(n.Text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
 	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
-		r.note(b.Get("kubeconfig").Pos, "cluster.kubernetes.kubeconfig", "the file "+quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
+		r.Note(b.Get("kubeconfig").Pos, "cluster.kubernetes.kubeconfig", "the file "+Quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
 			"the file must exist on the agent's machine; a relative path is resolved from the agent's working directory")
 	}
 	r.disk.warnIfWritable(k.Kubeconfig)
@@ -48,7 +48,7 @@ func (r *clusterReader) kubernetes(b *tree.Node) {
 		if n.Text == "http" {
 			effect = " http does not select a different client; its only effect is to reject a kubeconfig that uses a credential plugin"
 		}
-		r.warn(n.Pos, "cluster.kubernetes.clientLibrary", tree.Spell(n, "clientLibrary")+effect, "remove the key")
+		r.Warn(n.Pos, "cluster.kubernetes.clientLibrary", tree.Spell(n, "clientLibrary")+effect, "remove the key")
 	}
 }
 
@@ -59,7 +59,7 @@ func (r *clusterReader) leaseTimes(k *Kubernetes, b *tree.Node) {
 	values := fmt.Sprintf(" (%s %d, %s %d, %s %d)", d, duration/time.Second, rd, renew/time.Second, rp, retry/time.Second)
 	require := func(ok bool, key, message string) {
 		if !ok {
-			r.fail(cmp.Or(b.Get(key), b, r.section).Pos, "cluster.kubernetes."+key, message+values, "")
+			r.Fail(cmp.Or(b.Get(key), b, r.section).Pos, "cluster.kubernetes."+key, message+values, "")
 		}
 	}
 	require(renew > 0, "renewDeadlineSeconds", rd+" must be above 0")
@@ -75,33 +75,33 @@ func (r *clusterReader) etcd(b *tree.Node) {
 	e := decoded[Etcd](r.decoder, b, clusterKeys.key(backendEtcd), "cluster.etcd.")
 	r.c.Etcd = e
 	if e.TTL >= 3*time.Second && e.TTL <= 8*time.Second {
-		r.warn(b.Get("ttl").Pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
+		r.Warn(b.Get("ttl").Pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
 	}
 	endpoints := b.Get("endpoints")
 	secure, plain := false, endpoints == nil
 	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
 	} else if endpoints.Kind == tree.List && len(endpoints.Items) == 0 {
-		r.fail(endpoints.Pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
+		r.Fail(endpoints.Pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
 	}
 	for i, item := range endpoints.Elements() {
 		scheme, err := storeURL(item.Text)
 		if err != nil {
-			r.fail(item.Pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.Text)+": "+err.Error(), "")
+			r.Fail(item.Pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.Text)+": "+err.Error(), "")
 		}
 		secure, plain = secure || scheme == "https", plain || scheme != "https"
 	}
 	r.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
 	password := r.storeSecret(b.Get("password"), "cluster.etcd.password")
 	if e.Username != "" && !password {
-		r.fail(b.Get("username").Pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
+		r.Fail(b.Get("username").Pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
 	}
 	if e.Username == "" && password {
-		r.warn(b.Get("password").Pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
+		r.Warn(b.Get("password").Pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
 	}
 	if (e.Username != "" || password) && plain {
 		at := cmp.Or(b.Get("username"), b.Get("password"))
-		r.fail(at.Pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
+		r.Fail(at.Pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
 	}
 }
 
@@ -131,7 +131,7 @@ func (r *clusterReader) storeSecret(n *tree.Node, key string) bool {
 		return false
 	}
 	if err := r.disk.resolve(n, key); err != nil {
-		r.fail(n.Pos, key, lastKey(key)+": "+err.Error(), "")
+		r.Fail(n.Pos, key, lastKey(key)+": "+err.Error(), "")
 	}
 	return true
 }
@@ -141,30 +141,30 @@ func (r *clusterReader) consul(b *tree.Node) {
 	r.c.Consul = o
 	scheme, err := storeURL(o.Address)
 	if err != nil {
-		r.fail(cmp.Or(b.Get("address"), b, r.section).Pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
+		r.Fail(cmp.Or(b.Get("address"), b, r.section).Pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
 	}
 	switch n := b.Get("key"); {
 	case n == nil:
 	case strings.HasPrefix(o.Key, "/"):
-		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" must not begin with /", "")
 	case path.Clean("/"+o.Key) == "/":
-		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
 	case strings.ContainsFunc(o.Key, func(r rune) bool { return !unicode.IsPrint(r) }):
-		r.fail(n.Pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
 	}
 	r.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
 	token := r.storeSecret(b.Get("token"), "cluster.consul.token")
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
-		r.warn(b.Get("token").Pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
+		r.Warn(b.Get("token").Pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
 	}
 }
 
 // tlsPair checks the TLS files of a store.
 func (r *clusterReader) tlsPair(b *tree.Node, backend string, files TLSFiles, secure bool, what string) {
 	if (files.Cert == "") != (files.Key == "") {
-		r.fail(b.Get("tls").Pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
+		r.Fail(b.Get("tls").Pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
 	}
 	if files != (TLSFiles{}) && !secure {
-		r.fail(b.Get("tls").Pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
+		r.Fail(b.Get("tls").Pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
 	}
 }

@@ -79,7 +79,7 @@ func (r *clusterReader) peers() {
 		var err error
 		p.listen = listen.Text
 		if p.listenHost, p.listenPort, err = splitHostPort(listen.Text); err != nil {
-			r.fail(listen.Pos, "cluster.listen", "listen "+quote(listen.Text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
+			r.Fail(listen.Pos, "cluster.listen", "listen "+Quote(listen.Text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
 			valid = false
 		}
 	}
@@ -94,7 +94,7 @@ func (r *clusterReader) peers() {
 		}
 		host, port, err := splitHostPort(n.Text)
 		if err != nil {
-			r.fail(n.Pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.Text)+": "+err.Error(), "e.g. node-b.example.com:8443")
+			r.Fail(n.Pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+Quote(n.Text)+": "+err.Error(), "e.g. node-b.example.com:8443")
 			valid = false
 		} else if p.add(n.Text, host, port) && p.looksLikeSelf(host, port) {
 			alike = append(alike, n.Text)
@@ -107,27 +107,27 @@ func (r *clusterReader) peers() {
 	size := len(p.hosts) + 1 // with this node
 	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
 	if len(p.self) > 0 {
-		r.note(peers.Pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
+		r.Note(peers.Pos, "cluster.peers", AndList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
 	elect := tree.Spell(s, "electLeader")
 	switch {
 	case len(p.hosts) > gossip.MaxPeers:
 		message := fmt.Sprintf("%d peers are listed, and at most %d are supported", len(p.hosts), gossip.MaxPeers)
-		r.fail(peers.Pos, "cluster.peers", message, "divide the nodes among several clusters, or use a lease backend")
+		r.Fail(peers.Pos, "cluster.peers", message, "divide the nodes among several clusters, or use a lease backend")
 	case c.ElectLeader && size == 2:
-		r.fail(peers.Pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
+		r.Fail(peers.Pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:
-		r.warn(peers.Pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
+		r.Warn(peers.Pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
-		r.warn(peers.Pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
+		r.Warn(peers.Pos, "cluster.peers", AndList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
 	}
 	if size > 1 && s.Get("electLeader") == nil && r.ErrorCount() == 0 {
-		r.note(peers.Pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
+		r.Note(peers.Pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
 			"set "+elect+": true, with at least three nodes, to run each job on one of them; or set it to false explicitly to silence this warning")
 	}
 	if c.Distribution == election.Spread && !c.ElectLeader {
-		r.warn(s.Get("distribution").Pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
+		r.Warn(s.Get("distribution").Pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
 	}
 }
 

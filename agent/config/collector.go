@@ -20,21 +20,21 @@ func newCollector() *collector { return &collector{Collector: *NewCollector()} }
 func (c *collector) noEffect(parent *tree.Node, path, when, hint string, keys ...string) {
 	for _, key := range keys {
 		if n := parent.Get(key); n != nil {
-			c.warn(n.Pos, path+key, tree.Spell(n, key)+" has no effect "+when, hint)
+			c.Warn(n.Pos, path+key, tree.Spell(n, key)+" has no effect "+when, hint)
 		}
 	}
 }
 
 // must reports that a value violates the constraint described by be.
 func (c *collector) must(n *tree.Node, key, be string) {
-	c.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+quote(n.Text), "")
+	c.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+Quote(n.Text), "")
 }
 
 // exceeded rejects the configuration for its size. What follows is not read.
 func (c *collector) exceeded(src *tree.Source, message string) {
 	if !c.full {
 		c.full = true
-		c.fail(tree.InFile(src.Name), "", message, "run several agents, each with a subset of the jobs")
+		c.Fail(tree.InFile(src.Name), "", message, "run several agents, each with a subset of the jobs")
 	}
 }
 

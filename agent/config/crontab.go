@@ -121,7 +121,7 @@ func readEntries(src *tree.Source, options Options) ([]crontabEntry, Diagnostics
 		text := strings.TrimLeft(line, " \t")
 		at := tree.Pos{Src: src, Line: number, Column: int32(len(line)-len(text)) + 1}
 		if !utf8.ValidString(text) {
-			r.Out.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
+			r.Out.Warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
 		if m := matchAssignment(text); m != nil {
 			value := text[m[4]:m[5]]
@@ -138,7 +138,7 @@ func readEntries(src *tree.Source, options Options) ([]crontabEntry, Diagnostics
 			r.settings, r.assigned = tree.MappingOf(tree.Pos{}, tree.LastEntries(r.settings.Members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.Entries); inherited > crontabMaxInherited && kind != configCrontab {
-			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
+			return nil, OneError(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
 		}
 		r.entry(text, at)
 	}
@@ -181,7 +181,7 @@ func withVariables(pairs *tree.Node, assigned []tree.Entry) *tree.Node {
 }
 
 func (r *crontabReader) fail(at tree.Pos, message, hint string) {
-	r.problems = append(r.problems, syntaxError(at, message, hint))
+	r.problems = append(r.problems, ErrorAt(at, message, hint))
 }
 
 // noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
@@ -189,7 +189,7 @@ func (r *crontabReader) noCommand(at tree.Pos, hint string) {
 	if r.Kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
-		r.Out.add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
+		r.Out.Add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
 	}
 }
 
@@ -205,7 +205,7 @@ func isComment(line string) bool {
 // assign sets a variable for the entries below.
 func (r *crontabReader) assign(name, value string, at, valueAt tree.Pos) {
 	if name == "" {
-		r.Out.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
+		r.Out.Warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
 		return
 	}
 	if isQuoted(value) {
@@ -214,7 +214,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt tree.Pos) {
 	}
 	if local := value == "" && r.cronie(); name == "CRON_TZ" && r.zoned() && !local {
 		if !r.Machine.IsZone(value) {
-			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.Machine.ZoneHint(value))
+			r.fail(valueAt, "CRON_TZ: unknown time zone "+Quote(value), r.Machine.ZoneHint(value))
 			return
 		}
 	}

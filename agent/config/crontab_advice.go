@@ -18,18 +18,18 @@ var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 func (r *crontabReader) adviseVariable(name, value string, at tree.Pos) {
 	switch {
 	case name == "MAILTO" && value != "" && r.Kind == configCrontab && !r.Machine.HasSendmail():
-		r.Out.warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
+		r.Out.Warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
 	case name == "CRON_TZ" && !r.zoned():
-		r.Out.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
+		r.Out.Warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
 			"to use another time zone, write the job in a YAML or HCL file with the key timezone")
 	case name == "RANDOM_DELAY" && value != "0" && value != "":
-		r.Out.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its scheduled time", "give the entries different minutes")
+		r.Out.Warn(at, "", "RANDOM_DELAY has no effect: each job starts at its scheduled time", "give the entries different minutes")
 	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference().MatchString(value):
 		hint := "write the full path"
 		if name == "PATH" {
 			hint = "write the whole list: PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 		}
-		r.Out.warn(at, "", "variables, commands and ~ are not expanded in the value of "+name+": as in cron, the value is passed literally", hint)
+		r.Out.Warn(at, "", "variables, commands and ~ are not expanded in the value of "+name+": as in cron, the value is passed literally", hint)
 	}
 }
 
@@ -39,20 +39,20 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	if err != nil {
 		return // reported with the job
 	}
-	r.Out.inJob = job
+	r.Out.InJob = job
 	if r.Kind == configCrontab {
 		r.noteDays(e, or)
 		r.checkZone(e)
 	}
 	r.adviseTZ(e)
 	r.adviseCommand(e)
-	r.Out.inJob = ""
+	r.Out.InJob = ""
 }
 
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := r.ParseSchedule(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.Out.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
+		r.Out.Note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
 			"to require both day fields to match, write the job in a YAML or HCL file")
 	}
 }
@@ -92,7 +92,7 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 	if !r.Machine.IsZone(name) || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
-	r.Out.warn(tz.Pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
+	r.Out.Warn(tz.Pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
 		"to schedule in "+name+", write CRON_TZ="+name)
 }
 
@@ -102,15 +102,15 @@ var bsdOptions = lazyregexp.New(`^-[nqs]+$`)
 // adviseCommand warns of BSD cron options and of a trailing backslash.
 func (r *crontabReader) adviseCommand(e *crontabEntry) {
 	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
-		r.Out.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
+		r.Out.Warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
 			"remove it")
 	}
 	if word, _ := cutWord(e.command); r.Kind == userCrontab && isTimeField(word) {
-		r.Out.warn(e.commandAt, "command", "cron has five time fields: "+quote(word)+" is run as the first word of the command",
+		r.Out.Warn(e.commandAt, "command", "cron has five time fields: "+Quote(word)+" is run as the first word of the command",
 			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
-		r.Out.warn(e.commandAt.Moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
+		r.Out.Warn(e.commandAt.Moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
 			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }
@@ -121,7 +121,7 @@ const inputKey = "input"
 // notePercentOnAlpine notes an unescaped % on Alpine, whose own cron passes the character to the shell.
 func (r *crontabReader) notePercentOnAlpine(e *crontabEntry) {
 	if len(r.Machine.Glob("/etc/alpine-release")) > 0 {
-		r.Out.note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
+		r.Out.Note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
 			`write \% for a literal %`)
 	}
 }

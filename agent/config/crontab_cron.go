@@ -44,7 +44,7 @@ func (m *machineCrontabs) reportCron(at tree.Pos) {
 			j.Crontab.Held = true
 		}
 	}
-	m.add(at, Diagnostic{Severity: Warning, Key: "crontabs", Ignored: true, Hint: howToStopCron(),
+	m.Add(at, Diagnostic{Severity: Warning, Key: "crontabs", Ignored: true, Hint: howToStopCron(),
 		Message: "cron is running on this machine, so the agent does not start the entries that cron also reads"})
 }
 

@@ -68,11 +68,11 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 		}
 		fields[i], changed = listValues(v.set), true
 		if v.why != "" {
-			meaning := "means " + quote(fields[i])
+			meaning := "means " + Quote(fields[i])
 			if v.set == 0 {
 				meaning = "matches nothing"
 			}
-			r.Out.warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+quote(text)+" "+meaning+": "+v.why, v.hint)
+			r.Out.Warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+Quote(text)+" "+meaning+": "+v.why, v.hint)
 		}
 	}
 	if !changed {
@@ -140,7 +140,7 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 			if r.Kind == configCrontab || r.cronie() || unfinished {
 				return v, false
 			}
-			v.differs("Debian's cron ignores "+quote(rest), "remove that part, or write the job in a YAML or HCL file")
+			v.differs("Debian's cron ignores "+Quote(rest), "remove that part, or write the job in a YAML or HCL file")
 		}
 	}
 	if i == cronWeekday && v.set&(1<<7) != 0 {

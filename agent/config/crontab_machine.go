@@ -41,7 +41,7 @@ type machineCrontabs struct {
 // those of the file with the section.
 func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts map[string]uint32) []rawJob {
 	if runtime.GOOS == "windows" {
-		jr.fail(s.Pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
+		jr.Fail(s.Pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
 	}
 	m := &machineCrontabs{jobReader: jr, formerAccounts: formerAccounts}
@@ -65,7 +65,7 @@ func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
 		return
 	}
 	if !filepath.IsAbs(n.Text) {
-		m.fail(n.Pos, key, "crontab paths must be absolute, not "+quote(n.Text), "")
+		m.Fail(n.Pos, key, "crontab paths must be absolute, not "+Quote(n.Text), "")
 		return
 	}
 	root := filepath.Clean(n.Text)
@@ -77,13 +77,13 @@ func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
 	case errors.Is(err, readfile.ErrTimeout):
 		m.ignore(root, "these crontabs are not used: "+reason(err), "")
 	case err != nil:
-		m.warn(n.Pos, key, "cannot read "+root+": "+reason(err), "")
+		m.Warn(n.Pos, key, "cannot read "+root+": "+reason(err), "")
 	case info.IsDir():
 		m.readDir(root, kind)
 	case kind == systemCrontab:
 		m.readFile(root, root, kind)
 	default:
-		m.warn(tree.InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
+		m.Warn(tree.InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
 	}
 }
 
@@ -104,9 +104,9 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
 		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
-			m.note(tree.InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
+			m.Note(tree.InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
 		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
-			m.note(tree.InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
+			m.Note(tree.InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.readFile(path, root, kind)
 		}
@@ -124,10 +124,10 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		switch {
 		case as.UID != nil:
 		case errors.Is(err, ErrNoAnswer):
-			m.ignore(path, "this crontab is not used: the account "+quote(account)+" cannot be looked up: "+err.Error(), "")
+			m.ignore(path, "this crontab is not used: the account "+Quote(account)+" cannot be looked up: "+err.Error(), "")
 			return
 		default:
-			m.warn(tree.InFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
+			m.Warn(tree.InFile(path), "", "this crontab is not used: there is no account "+Quote(account)+" on this machine", "remove the file, or create the account")
 			return
 		}
 		owner = as.UID
@@ -147,10 +147,10 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	outer := *m.collector
 	*m.collector = *newCollector()
 	if last := bytes.LastIndexByte(text, '\n') + 1; !isComment(string(text[last:])) && m.host.Debian() {
-		m.fail(src.Position(last), "", "the last line does not end with a newline", "add one")
+		m.Fail(src.Position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
-	m.addAll(problems)
+	m.AddAll(problems)
 	var jobs []rawJob
 	for _, e := range entries {
 		before := m.ErrorCount()
@@ -165,9 +165,9 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 			d.Ignored = d.Ignored || d.Severity == Error
 			d.Severity = Warning
 			d.Job = "" // the job has no final name yet
-			m.add(d.at, d)
+			m.Add(d.At, d)
 		} else if d.File != path || d.Key == inputKey { // the other notes describe what cron does too
-			m.add(d.at, d)
+			m.Add(d.At, d)
 		}
 	}
 	if found.ErrorCount() > 0 && m.host.Debian() {
@@ -187,7 +187,7 @@ func correctionHint(first Diagnostic) string {
 
 // ignore warns that the jobs at a path do not run.
 func (m *machineCrontabs) ignore(path, message, hint string) {
-	m.add(tree.InFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
+	m.Add(tree.InFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
 }
 
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists. If the account has

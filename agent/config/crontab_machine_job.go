@@ -27,7 +27,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	user := cmp.Or(e.user, &tree.Node{Pos: e.commandAt, Text: owner})
 	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
-		m.fail(user.Pos, "user", "there is no account "+quote(user.Text)+" on this machine", "")
+		m.Fail(user.Pos, "user", "there is no account "+Quote(user.Text)+" on this machine", "")
 		return rawJob{}
 	}
 	vars := m.variables(e, as)

@@ -39,7 +39,7 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 	for _, n := range service.Notes {
 		at := tree.InFile(n.File)
 		at.Line = int32(n.Line)
-		m.note(at, "", n.Message, "")
+		m.Note(at, "", n.Message, "")
 	}
 	return service
 }
@@ -68,6 +68,6 @@ func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *tree.
 	})
 	c.Expires, c.Expired = m.pam.Expiry(as.Login)
 	if c.Refusal(m.host.now) != "" {
-		m.warn(tree.InFile(user.Src.Path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
+		m.Warn(tree.InFile(user.Src.Path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
 	}
 }

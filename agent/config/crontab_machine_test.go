@@ -159,7 +159,7 @@ func TestErrorInACrontabOfCronie(t *testing.T) {
 func TestManyErrorsInACrontabOfCronie(t *testing.T) {
 	host := berlinRoot
 	host.debian = false
-	text := strings.Repeat("61 * * * * alice x\n", maxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
+	text := strings.Repeat("61 * * * * alice x\n", MaxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
 	dir := directoryWith(t, map[string]string{"crontab": text, "cron.d/a": "", "users/alice": ""})
 	if cfg, _ := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || cfg.Jobs[0].Name != "crontab:good" {
 		t.Errorf("%d jobs", len(cfg.Jobs))

@@ -59,11 +59,11 @@ func (m *machineCrontabs) readOverrides(section *tree.Node) (overrides []overrid
 			continue // The checker has reported the item.
 		}
 		if len(patterns.Items) == 0 {
-			m.fail(patterns.Pos, "crontabs.overrides.jobs", "jobs is an empty list", `list the names of entries, or "*" for all entries`)
+			m.Fail(patterns.Pos, "crontabs.overrides.jobs", "jobs is an empty list", `list the names of entries, or "*" for all entries`)
 		}
 		patternCount += len(patterns.Items)
 		if patternCount > maxOverridePatterns {
-			m.fail(patterns.Pos, "crontabs.overrides.jobs", "the overrides have more than 1,000 patterns in total", "use * to match several entries")
+			m.Fail(patterns.Pos, "crontabs.overrides.jobs", "the overrides have more than 1,000 patterns in total", "use * to match several entries")
 			return nil
 		}
 
@@ -84,7 +84,7 @@ func (m *machineCrontabs) checkOverride(settings *tree.Node) {
 
 	stderr := settings.Get("failsWhen").Get("producesStderr")
 	if enabled, _ := parseBool(textOr(stderr, "")); enabled {
-		m.warn(stderr.Pos, "crontabs.overrides.failsWhen.producesStderr",
+		m.Warn(stderr.Pos, "crontabs.overrides.failsWhen.producesStderr",
 			tree.Spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
 			"to treat any output as a failure, set "+tree.Spell(stderr, "producesStdout"))
 	}
@@ -101,7 +101,7 @@ func (m *machineCrontabs) mergeIntoMatches(byName map[string]*tree.Node, pattern
 	}
 	if !matched {
 		hint := suggest(m.collector, pattern.Text, byName, "entries are named FILE:PROGRAM; yacron2 config show lists them")
-		m.note(pattern.Pos, "crontabs.overrides.jobs", quote(pattern.Text)+" does not match any entry in the machine's crontabs", hint)
+		m.Note(pattern.Pos, "crontabs.overrides.jobs", Quote(pattern.Text)+" does not match any entry in the machine's crontabs", hint)
 	}
 }
 

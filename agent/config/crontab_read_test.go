@@ -43,7 +43,7 @@ func crontabText(t *testing.T, kind crontabKind, host testMachine, text string) 
 		b.WriteByte('\n')
 	}
 	for _, p := range problems {
-		fmt.Fprintf(&b, "%d:%d %s\n", p.at.Line, p.at.Column, p.Message)
+		fmt.Fprintf(&b, "%d:%d %s\n", p.At.Line, p.At.Column, p.Message)
 	}
 	return b.String()
 }

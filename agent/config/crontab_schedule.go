@@ -43,14 +43,14 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		if slices.Contains(crontabNicknames, schedule) {
 			return schedule, rest, true
 		}
-		hint := "the nicknames are " + orList(crontabNicknames)
-		if near := nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
+		hint := "the nicknames are " + OrList(crontabNicknames)
+		if near := Nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
 			hint = "did you mean " + near + "?"
 		}
 		if schedule == "@every" {
 			hint = "@every is only supported in YAML and HCL files: move the job there, or use five time fields"
 		}
-		r.fail(at, "unknown nickname "+quote(schedule), hint)
+		r.fail(at, "unknown nickname "+Quote(schedule), hint)
 		return "", "", false
 	}
 	rest = text
@@ -64,10 +64,10 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		fields++
 	}
 	if fields < 5 {
-		p := syntaxError(at, "expected five time fields, found "+strconv.Itoa(fields), "")
+		p := ErrorAt(at, "expected five time fields, found "+strconv.Itoa(fields), "")
 		if fields == 0 {
 			p.Hint = "a variable is NAME=value, without export"
-			p.hidden = variableAt(text) == len(text) // perhaps a variable in an unknown form
+			p.HideLine = variableAt(text) == len(text) // perhaps a variable in an unknown form
 		}
 		r.problems = append(r.problems, p)
 		return "", "", false

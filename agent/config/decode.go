@@ -158,7 +158,7 @@ func targets(to reflect.Type, from *field) map[string]int {
 	}
 	indexes := map[string]int{}
 	for _, k := range from.keys {
-		name := cmp.Or(k.target, plainWord(k.name))
+		name := cmp.Or(k.target, PlainWord(k.name))
 		if f, ok := to.FieldByNameFunc(func(s string) bool { return strings.EqualFold(s, name) }); ok {
 			indexes[k.name] = f.Index[0]
 		}

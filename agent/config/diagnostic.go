@@ -40,17 +40,17 @@ type Diagnostic struct {
 	// More counts further jobs with the same problem at the same position, typically in their defaults.
 	More int `json:"more,omitempty"`
 
-	// hidden means that nothing of the line may be shown.
-	hidden bool `json:"-"`
-	// at is the position of the problem until Collector.Result has made the excerpts.
-	at tree.Pos `json:"-"`
+	// HideLine means that nothing of the line may be shown.
+	HideLine bool `json:"-"`
+	// At is the position of the problem until Collector.Result has made the excerpts.
+	At tree.Pos `json:"-"`
 
 	caret int // characters of Source before the caret; -1: none
 }
 
-// syntaxError returns an error that prevents a file from being parsed.
-func syntaxError(at tree.Pos, message, hint string) Diagnostic {
-	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at}
+// ErrorAt returns an error that prevents a file from being parsed.
+func ErrorAt(at tree.Pos, message, hint string) Diagnostic {
+	return Diagnostic{Severity: Error, Message: message, Hint: hint, At: at}
 }
 
 // Position returns file:line:column, as far as known.
@@ -95,9 +95,9 @@ func (d Diagnostic) prefix() string {
 // they were read, then those of jobs and sections.
 type Diagnostics []Diagnostic
 
-// syntaxDiagnostics returns a list of one syntax error.
-func syntaxDiagnostics(at tree.Pos, message, hint string) Diagnostics {
-	return Diagnostics{syntaxError(at, message, hint)}
+// OneError returns a list of one syntax error.
+func OneError(at tree.Pos, message, hint string) Diagnostics {
+	return Diagnostics{ErrorAt(at, message, hint)}
 }
 
 // HasErrors reports whether the configuration was rejected.

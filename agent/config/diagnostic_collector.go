@@ -9,9 +9,9 @@ import (
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
-// maxDiagnostics limits how many problems of each severity one load keeps: a file
+// MaxDiagnostics limits how many problems of each severity one load keeps: a file
 // can have millions.
-const maxDiagnostics = 1000
+const MaxDiagnostics = 1000
 
 // maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
 // whole line, which may be a whole generated file. Further problems in it have no excerpt.
@@ -19,7 +19,7 @@ const maxMasked = 10 * tree.MaxLineText
 
 // Collector gathers diagnostics, and merges those that differ only in Diagnostic.Job.
 type Collector struct {
-	inJob string // the Job of the next problems, unless they name one
+	InJob string // the Job of the next problems, unless they name one
 
 	list    Diagnostics
 	seen    map[seenKey]int
@@ -51,8 +51,8 @@ func (c *Collector) Kept() Diagnostics { return c.list }
 // family have at one place are merged, even if their messages differ.
 func (c *Collector) SetFamily(job, family string) { c.familyOf[job] = family }
 
-// dropsErrors reports whether further errors are only counted, so that they need no hints.
-func (c *Collector) dropsErrors() bool { return c.kept[Error] >= maxDiagnostics }
+// DropsErrors reports whether further errors are only counted, so that they need no hints.
+func (c *Collector) DropsErrors() bool { return c.kept[Error] >= MaxDiagnostics }
 
 type seenKey struct {
 	file         string
@@ -84,13 +84,13 @@ func (c *Collector) messageInFamily(at tree.Pos, d Diagnostic) string {
 	return first.Message
 }
 
-// add records one problem at a position.
-func (c *Collector) add(at tree.Pos, d Diagnostic) {
+// Add records one problem at a position.
+func (c *Collector) Add(at tree.Pos, d Diagnostic) {
 	if at.Src != nil {
 		d.File, d.Line, d.Column = at.Src.Name, int(at.Line), int(at.Column)
 	}
 	if d.Job == "" && at.Line > 0 {
-		d.Job = c.inJob
+		d.Job = c.InJob
 	}
 	c.added++
 	if d.Severity == Error {
@@ -104,40 +104,40 @@ func (c *Collector) add(at tree.Pos, d Diagnostic) {
 		c.list[i].Ignored = c.list[i].Ignored || d.Ignored
 		return
 	}
-	if c.kept[d.Severity] >= maxDiagnostics {
+	if c.kept[d.Severity] >= MaxDiagnostics {
 		c.dropped[d.Severity]++
 		return
 	}
 	c.kept[d.Severity]++
-	d.caret, d.at = -1, at
+	d.caret, d.At = -1, at
 	c.seen[key] = len(c.list)
 	c.list = append(c.list, d)
 }
 
-// fail records an error.
-func (c *Collector) fail(at tree.Pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
+// Fail records an error.
+func (c *Collector) Fail(at tree.Pos, key, message, hint string) {
+	c.Add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
 }
 
-// failHidden reports a problem in a line that may hold a secret, and does not show the line.
-func (c *Collector) failHidden(at tree.Pos, key, message string) {
-	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
+// FailHidden reports a problem in a line that may hold a secret, and does not show the line.
+func (c *Collector) FailHidden(at tree.Pos, key, message string) {
+	c.Add(at, Diagnostic{Severity: Error, Key: key, Message: message, HideLine: true})
 }
 
-// warn records a warning.
-func (c *Collector) warn(at tree.Pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
+// Warn records a warning.
+func (c *Collector) Warn(at tree.Pos, key, message, hint string) {
+	c.Add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
 }
 
-// note records a note.
-func (c *Collector) note(at tree.Pos, key, message, hint string) {
-	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
+// Note records a note.
+func (c *Collector) Note(at tree.Pos, key, message, hint string) {
+	c.Add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
 }
 
-// addAll records the problems of a parser.
-func (c *Collector) addAll(problems Diagnostics) {
+// AddAll records the problems of a parser.
+func (c *Collector) AddAll(problems Diagnostics) {
 	for _, p := range problems {
-		c.add(p.at, p)
+		c.Add(p.At, p)
 	}
 }
 
@@ -162,14 +162,14 @@ func (c *Collector) Result(mask Masker, unsorted Section) Diagnostics {
 	masked := map[tree.Pos]int{} // bytes, by line
 	for i := range c.list {
 		d := &c.list[i]
-		if line := (tree.Pos{Src: d.at.Src, Line: d.at.Line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
-			d.Source, d.caret = excerpt(line.Src, d.Line, d.Column, mask)
+		if line := (tree.Pos{Src: d.At.Src, Line: d.At.Line}); d.Line > 0 && !d.HideLine && masked[line] < maxMasked {
+			d.Source, d.caret = Excerpt(line.Src, d.Line, d.Column, mask)
 			masked[line] += len(line.Src.Line(d.Line))
 		}
 		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
-			d.Hint = hintInvisible(d.at.Src.Line(d.Line), d.Hint)
+			d.Hint = HintInvisible(d.At.Src.Line(d.Line), d.Hint)
 		}
-		d.at = tree.Pos{} // diagnostics outlive the load and must not keep the files in memory
+		d.At = tree.Pos{} // diagnostics outlive the load and must not keep the files in memory
 	}
 	line := func(d *Diagnostic) int {
 		if unsorted.contains(d) {

@@ -12,11 +12,11 @@ import (
 func TestManyNotesLeaveTheWarningsAlone(t *testing.T) {
 	for warnings := range 2 {
 		out := NewCollector()
-		for i := range maxDiagnostics + 5 {
-			out.note(tree.Pos{}, "", fmt.Sprint("note ", i), "")
+		for i := range MaxDiagnostics + 5 {
+			out.Note(tree.Pos{}, "", fmt.Sprint("note ", i), "")
 		}
 		for range warnings {
-			out.warn(tree.Pos{}, "", "real", "")
+			out.Warn(tree.Pos{}, "", "real", "")
 		}
 		ds := out.Result(nil, Section{})
 		if got := ds.Warnings().Reasons(); got != strings.Repeat("real", warnings) || ds[len(ds)-1].Error() != "note: 5 more problems are not shown" {

@@ -76,7 +76,7 @@ func (d *disk) warnIfPublic(at *tree.Node, key, path string, missing bool) {
 		d.warnIfMissing(at, key, path)
 	}
 	if info, err := d.stat(path); err == nil && readableByAll(info) {
-		d.out.warn(at.Pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
+		d.out.Warn(at.Pos, key, "all users on this machine can read "+Quote(path), "chmod o-rwx "+path)
 	}
 	d.warnIfWritable(path)
 }
@@ -94,7 +94,7 @@ func (d *disk) warnIfMissing(at *tree.Node, key, path string) {
 	if errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(path) {
 		hint = "the path is relative to the working directory of the agent"
 	}
-	d.out.warn(at.Pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
+	d.out.Warn(at.Pos, key, "the file "+Quote(path)+" cannot be read now: "+reason(err), hint)
 }
 
 // warnIfWritable warns if another account can change one of these files. Empty paths are ignored.
@@ -127,7 +127,7 @@ func (d *disk) checkWriters(path string, listed bool) bool {
 		ownerOnly := info.IsDir() && info.Mode()&fs.ModeSticky != 0 && !listed
 		if message, hint := othersCanChange(path, info, ownerOnly); message != "" {
 			safe = false
-			d.out.warn(tree.InFile(path), "", message, hint)
+			d.out.Warn(tree.InFile(path), "", message, hint)
 		}
 	}
 	d.safePaths[path] = safe

@@ -16,11 +16,11 @@ import (
 func (b *jobBuilder) envFile(n *tree.Node) envFile {
 	path := n.Text
 	if path == "" {
-		b.fail(n.Pos, "env_file", "env_file is blank", "remove the key")
+		b.Fail(n.Pos, "env_file", "env_file is blank", "remove the key")
 		return envFile{}
 	}
 	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
-		b.fail(n.Pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
+		b.Fail(n.Pos, "env_file", "env_file "+Quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
 		return envFile{}
 	}
 	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
@@ -36,7 +36,7 @@ func (b *jobBuilder) envFile(n *tree.Node) envFile {
 		return b.unusableEnvFile(n, path, err)
 	}
 	if f.outside {
-		b.warn(n.Pos, "env_file", "env_file "+n.Text+" was found in the working directory of the agent, not next to this file",
+		b.Warn(n.Pos, "env_file", "env_file "+n.Text+" was found in the working directory of the agent, not next to this file",
 			"move it next to this file, or write its absolute path")
 	}
 	b.cfg.envFiles.values[path] = f
@@ -58,7 +58,7 @@ func (b *jobBuilder) unusableEnvFile(n *tree.Node, path string, err error) envFi
 	earlier, wasRead := b.earlierEnvFiles[path]
 	switch {
 	case !b.inAgent:
-		b.fail(problem.at, problem.key, problem.message, "")
+		b.Fail(problem.at, problem.key, problem.message, "")
 	case wasRead:
 		b.cfg.envFiles.values[path] = earlier
 		if needed && b.job.Enabled {
@@ -74,7 +74,7 @@ func (b *jobBuilder) unusableEnvFile(n *tree.Node, path string, err error) envFi
 func (jr *jobReader) reportOutdatedEnvFiles() {
 	for _, path := range slices.Sorted(maps.Keys(jr.outdatedEnvFiles)) {
 		problem := jr.outdatedEnvFiles[path]
-		jr.add(problem.at, Diagnostic{
+		jr.Add(problem.at, Diagnostic{
 			Severity: Warning, Key: problem.key, Ignored: true,
 			Message: problem.message + ", so its jobs keep the values that were last read",
 			Hint:    "correct the file before the agent restarts, which would disable these jobs",
@@ -111,11 +111,11 @@ func (b *jobBuilder) loadEnvFile(n *tree.Node, path string) (envFile, error) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.skipped) > 0 {
-		b.warn(n.Pos, "env_file", "env_file "+n.Text+": skipped "+linesText(f.skipped)+": not a valid shell variable name, or an export whose value is not literal",
+		b.Warn(n.Pos, "env_file", "env_file "+n.Text+": skipped "+linesText(f.skipped)+": not a valid shell variable name, or an export whose value is not literal",
 			"write NAME=value without spaces in the name; after export, write one variable with a literal value")
 	}
 	if f.invisible != "" {
-		b.warn(n.Pos, "env_file", "env_file "+n.Text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
+		b.Warn(n.Pos, "env_file", "env_file "+n.Text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
 	}
 	b.noteForeignSyntax(n, f)
 	return f, nil
@@ -125,7 +125,7 @@ func (b *jobBuilder) loadEnvFile(n *tree.Node, path string) (envFile, error) {
 func (b *jobBuilder) warnOfSkippedVariables() {
 	for _, name := range b.missingVariables(b.job.SkippedVariables) {
 		if _, isInherited := os.LookupEnv(name); !isInherited {
-			b.warn(b.commandValue().Pos, "command", "the job cannot start: "+b.job.SkippedText(name), jobspec.SkippedHint(name))
+			b.Warn(b.commandValue().Pos, "command", "the job cannot start: "+b.job.SkippedText(name), jobspec.SkippedHint(name))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (b *jobBuilder) warnOfSkippedVariables() {
 func (b *jobBuilder) noteForeignSyntax(n *tree.Node, f envFile) {
 	note := func(lines []string, message, hint string) {
 		if len(lines) > 0 {
-			b.note(n.Pos, "env_file", "env_file "+n.Text+": "+linesText(lines)+": "+message, hint)
+			b.Note(n.Pos, "env_file", "env_file "+n.Text+": "+linesText(lines)+": "+message, hint)
 		}
 	}
 	note(f.quoted, "the quotes are part of the value", "enclose the whole value in one pair of quotes")
@@ -145,4 +145,4 @@ func (b *jobBuilder) noteForeignSyntax(n *tree.Node, f envFile) {
 }
 
 // linesText lists the first few line numbers.
-func linesText(lines []string) string { return plural(lines, "line ", "lines ") + firstFew(lines) }
+func linesText(lines []string) string { return plural(lines, "line ", "lines ") + FirstFew(lines) }

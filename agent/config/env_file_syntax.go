@@ -127,7 +127,7 @@ func (f *envFile) add(line int, entry string) error {
 
 // missingEquals returns the error for a line without =, with its probable cause.
 func (f *envFile) missingEquals(line int, text string) error {
-	if name := firstInvisible(text); name != "" {
+	if name := FirstInvisible(text); name != "" {
 		return fmt.Errorf("line %d has no =, and contains %s", line, name)
 	}
 	if n := len(f.quoted); n > 0 {
@@ -171,7 +171,7 @@ func (f *envFile) value(line int, name, text string) (value string) {
 }
 
 func (f *envFile) noteInvisible(line int, text string) {
-	if name := firstInvisible(text); name != "" && f.invisible == "" {
+	if name := FirstInvisible(text); name != "" && f.invisible == "" {
 		f.invisible = "line " + strconv.Itoa(line) + " contains " + name
 	}
 }

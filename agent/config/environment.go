@@ -62,18 +62,18 @@ func (b *jobBuilder) variable(item *tree.Node) (v jobspec.EnvVar, ok bool) {
 		return v, false // The checker reports the error.
 	}
 	if strings.ContainsAny(key.Text, "=\x00") {
-		b.failHidden(key.Pos, "environment", "a variable name cannot contain = or NUL")
+		b.FailHidden(key.Pos, "environment", "a variable name cannot contain = or NUL")
 		return v, false
 	}
 	v = jobspec.EnvVar{Key: key.Text, Secrecy: secrecyOf(item)}
 	switch len(sources) {
 	case 0:
-		b.failHidden(item.Pos, "environment", "this variable is missing the key value")
+		b.FailHidden(item.Pos, "environment", "this variable is missing the key value")
 	case 1:
 		b.variableSource(&v, sources[0], item.Get("default"))
 	default:
 		either := tree.Spell(item, sources[0].Key) + " or " + tree.Spell(item, sources[1].Key)
-		b.failHidden(item.Pos, "environment", "a variable has either "+either+", not both")
+		b.FailHidden(item.Pos, "environment", "a variable has either "+either+", not both")
 	}
 	return v, true
 }
@@ -83,13 +83,13 @@ func (b *jobBuilder) variable(item *tree.Node) (v jobspec.EnvVar, ok bool) {
 func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source tree.Entry, fallback *tree.Node) {
 	n := source.Value
 	if fallback != nil && source.Key != "fromEnvVar" {
-		b.failHidden(fallback.Pos, "environment", "only a variable with "+tree.Spell(n, "fromEnvVar")+" can have a default")
+		b.FailHidden(fallback.Pos, "environment", "only a variable with "+tree.Spell(n, "fromEnvVar")+" can have a default")
 	}
 	switch source.Key {
 	case "value":
 		v.Value = n.Text
 		if strings.Contains(n.Text, "\x00") {
-			b.failHidden(n.Pos, "environment", "the value of this variable contains a NUL character")
+			b.FailHidden(n.Pos, "environment", "the value of this variable contains a NUL character")
 		}
 	case "fromEnvVar":
 		b.copyVariable(v, n, fallback)
@@ -97,7 +97,7 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source tree.Entry, fallba
 		v.FromFile = n.Text
 		switch {
 		case n.Blank() && !n.Bad:
-			b.fail(n.Pos, "environment", tree.Spell(n, "fromFile")+" is blank", "write the path of the file with the value")
+			b.Fail(n.Pos, "environment", tree.Spell(n, "fromFile")+" is blank", "write the path of the file with the value")
 		case b.job.Excluded: // Only the nodes that run the job need the file.
 		case v.Secrecy == jobspec.SecretNever:
 			b.disk.warnIfMissing(n, "environment", n.Text)
@@ -111,7 +111,7 @@ func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source tree.Entry, fallba
 // not set, it uses fallback, which may be nil.
 func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *tree.Node) {
 	if strings.Contains(textOr(fallback, ""), "\x00") {
-		b.failHidden(fallback.Pos, "environment", "the default of this variable contains a NUL character")
+		b.FailHidden(fallback.Pos, "environment", "the default of this variable contains a NUL character")
 	}
 	value, isSet := os.LookupEnv(name.Text)
 	switch {
@@ -121,7 +121,7 @@ func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *tree.Node) 
 		v.Value = fallback.Text
 	case !b.disk.portable:
 		v.MissingSource = cmp.Or(name.Text, `""`)
-		b.warn(name.Pos, "environment", "the agent has no variable "+quote(name.Text)+", so the job cannot start",
-			"set it in the agent's environment, or give "+quote(v.Key)+" a default")
+		b.Warn(name.Pos, "environment", "the agent has no variable "+Quote(name.Text)+", so the job cannot start",
+			"set it in the agent's environment, or give "+Quote(v.Key)+" a default")
 	}
 }

@@ -72,18 +72,18 @@ func (b *jobBuilder) except() {
 	switch own := b.own.Get("except") != nil; {
 	case value.dates == nil:
 	case own && len(b.job.After) > 0:
-		b.warn(n.Pos, "except", "except has no effect on a job with after, because that job has no schedule of its own", "set except for the first job of the chain")
+		b.Warn(n.Pos, "except", "except has no effect on a job with after, because that job has no schedule of its own", "set except for the first job of the chain")
 	case s == nil:
 	case own && s.Reboot():
-		b.warn(n.Pos, "except", "except has no effect on a job that runs @reboot", "remove it")
+		b.Warn(n.Pos, "except", "except has no effect on a job that runs @reboot", "remove it")
 	case own && s.Manual():
-		b.warn(n.Pos, "except", "except has no effect on a job that runs only on request", "remove it")
+		b.Warn(n.Pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
 		b.job.Schedule = s.Except(value.dates)
 		b.useDateFiles(value.files)
 		b.noteDroppedMonth(n)
 		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
-			b.warn(n.Pos, "except", "except excludes all future firings", "")
+			b.Warn(n.Pos, "except", "except excludes all future firings", "")
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (x *exceptions) dates(n *tree.Node) exceptValue {
 		return value
 	}
 	if x.entries += len(n.OneOrMany()); x.entries > maxExceptEntries {
-		x.fail(n.Pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
+		x.Fail(n.Pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
 		return exceptValue{}
 	}
 	var set schedule.DateSet
@@ -142,7 +142,7 @@ func (x *exceptions) dates(n *tree.Node) exceptValue {
 			add(item, filepath.Join(dir, item.Text))
 		default:
 			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.Text)); ok {
-				x.fail(item.Pos, "except", "except: "+bad.Reason, bad.Hint)
+				x.Fail(item.Pos, "except", "except: "+bad.Reason, bad.Hint)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func (x *exceptions) file(n *tree.Node, path string) exceptFile {
 	}
 	set := &schedule.DateSet{}
 	if len(x.files) == maxExceptFiles {
-		x.fail(n.Pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
+		x.Fail(n.Pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
 		return exceptFile{set: set}
 	}
 	problem := x.addFile(set, n, path, read)
@@ -177,23 +177,23 @@ func (x *exceptions) file(n *tree.Node, path string) exceptFile {
 func (x *exceptions) addFile(set *schedule.DateSet, n *tree.Node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
-		return &fileProblem{n.Pos, "except", "cannot read the except file " + quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
+		return &fileProblem{n.Pos, "except", "cannot read the except file " + Quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
 	at := tree.InFile(path) // without its text: the path may lead to a secret by mistake
 	warnings, err := set.AddFile(string(tree.UnixLines(readfile.UTF8(text))))
 	for _, w := range warnings {
 		at.Line = int32(w.Line)
-		x.warn(at, "except", "except: "+w.Reason, w.Hint)
+		x.Warn(at, "except", "except: "+w.Reason, w.Hint)
 	}
 	if bad, ok := errors.AsType[*schedule.DateError](err); ok {
 		at.Line = int32(bad.Line)
 		return &fileProblem{at, "except", "except: " + bad.Reason, bad.Hint}
 	}
 	if last := set.Last(); last.IsZero() {
-		x.warn(n.Pos, "except", "the except file "+quote(n.Text)+" has no dates", "")
+		x.Warn(n.Pos, "except", "the except file "+Quote(n.Text)+" has no dates", "")
 	} else if last.Year() < x.year {
-		x.warn(n.Pos, "except", "the last date in the except file "+quote(n.Text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
+		x.Warn(n.Pos, "except", "the last date in the except file "+Quote(n.Text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
 	}
 	return nil
 }

@@ -19,10 +19,10 @@ const (
 	excerptAfter  = 60
 )
 
-// excerpt returns a line as it may be shown, with secrets masked, control characters
+// Excerpt returns a line as it may be shown, with secrets masked, control characters
 // replaced and the rest of long lines cut off, and how many of its characters stand
 // before the given column. It returns -1 if the column is not within the line.
-func excerpt(s *tree.Source, line, column int, mask Masker) (string, int) {
+func Excerpt(s *tree.Source, line, column int, mask Masker) (string, int) {
 	if strings.TrimSpace(s.Line(line)) == "" {
 		return "", -1
 	}

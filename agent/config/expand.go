@@ -45,9 +45,9 @@ func (r *fileReader) expandedText(n *tree.Node, f *field) string {
 		value, set := os.LookupEnv(name)
 		switch {
 		case !set:
-			r.warn(n.Pos, f.name, "the variable "+quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
+			r.Warn(n.Pos, f.name, "the variable "+Quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
 		case r.expansion+len(value) > maxExpansion:
-			r.fail(n.Pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter variables")
+			r.Fail(n.Pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter variables")
 		default:
 			r.expansion += len(value)
 			return value

@@ -85,7 +85,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 	r.disk.checkWriters(absolute(dir), true)
 	names, err := r.disk.names(dir)
 	if err != nil {
-		r.fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
+		r.Fail(tree.InFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
 	for _, name := range names {
@@ -94,7 +94,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 		case isIncludeOnly(name):
 		case isConfigName(name):
 			if info, err := r.disk.stat(absolute(path)); err == nil && info.IsDir() {
-				r.fail(tree.InFile(path), "", "this is a directory with the name of a configuration file",
+				r.Fail(tree.InFile(path), "", "this is a directory with the name of a configuration file",
 					"directories are not read recursively: rename this directory, or pass it on the command line")
 				continue
 			}
@@ -118,7 +118,7 @@ type skippedFile struct{ path, message, hint string }
 func (r *fileReader) warnOfSkippedFiles() {
 	for _, f := range r.skipped {
 		if !r.disk.watched[absolute(f.path)] {
-			r.add(tree.InFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
+			r.Add(tree.InFile(f.path), Diagnostic{Severity: Warning, Message: f.message, Hint: f.hint, Ignored: true})
 		}
 	}
 	r.skipped = nil
@@ -161,7 +161,7 @@ func isConfigName(name string) bool {
 // named reads a file given on the command line, which may be a pipe from another program.
 func (r *fileReader) named(name string) *file {
 	if info, err := readfile.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		r.warn(tree.InFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
+		r.Warn(tree.InFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
 	return r.open(name, readfile.Any, nil)
 }
@@ -189,7 +189,7 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 	r.disk.warnIfWritable(path)
 	f := r.read(src)
 	if infoOf(src).secretAt.Line > 0 {
-		r.warn(infoOf(src).secretAt, "", "all users on this machine can read this file, and it contains a secret",
+		r.Warn(infoOf(src).secretAt, "", "all users on this machine can read this file, and it contains a secret",
 			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.Spell("fromFile"))
 	}
 	return f
@@ -201,9 +201,9 @@ func (r *fileReader) unreadable(src *tree.Source, include *tree.Node, err error)
 	case errors.Is(err, ErrBundleSize):
 		r.exceeded(src, err.Error())
 	case include != nil && !errors.As(err, new(duplicateError)):
-		r.fail(include.Pos, "include", "cannot read "+src.Name+": "+reason(err), "the path is relative to this file's directory")
+		r.Fail(include.Pos, "include", "cannot read "+src.Name+": "+reason(err), "the path is relative to this file's directory")
 	default:
-		r.fail(tree.InFile(src.Name), "", "cannot read this file: "+reason(err), "")
+		r.Fail(tree.InFile(src.Name), "", "cannot read this file: "+reason(err), "")
 	}
 }
 
@@ -243,7 +243,7 @@ func (r *fileReader) read(src *tree.Source) *file {
 			root, problems = nil, foreign
 		}
 	}
-	r.addAll(problems)
+	r.AddAll(problems)
 	f.isEmpty = len(root.Members()) == 0 || src.Dialect == tree.Crontab && len(root.Get("jobs").Elements()) == 0
 	if root.Is(tree.Mapping) {
 		r.fill(f, root)
@@ -252,7 +252,7 @@ func (r *fileReader) read(src *tree.Source) *file {
 		if len(strings.Fields(root.Text)) >= 6 {
 			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		r.fail(root.Pos, "", "the file must be a mapping with keys like jobs, not "+describe(root), hint)
+		r.Fail(root.Pos, "", "the file must be a mapping with keys like jobs, not "+describe(root), hint)
 	}
 	return f
 }
@@ -355,10 +355,10 @@ func (r *fileReader) counted(f *file, jobs []*tree.Node) []*tree.Node {
 // addJob checks a job against the schema and adds it to the file.
 func (f *file) addJob(c checker, r rawJob) {
 	r.own = convertPriority(r.own)
-	c.out.inJob = r.own.Str("name")
+	c.out.InJob = r.own.Str("name")
 	c.check(r.own, jobKeys)
 	r.own = c.withLongKeys(r.own, jobKeys)
-	c.out.inJob = ""
+	c.out.InJob = ""
 	if r.own.Kind == tree.Mapping {
 		f.jobs = append(f.jobs, r)
 	}
@@ -389,7 +389,7 @@ func noteKeptDefaults(out *collector, paths, layers []*tree.Node) {
 			}
 		})
 		if len(kept) > 0 {
-			out.note(paths[i].Pos, "include", "jobs in this file inherit "+andList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
+			out.Note(paths[i].Pos, "include", "jobs in this file inherit "+AndList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
 		}
 	}
 }

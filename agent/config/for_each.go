@@ -44,12 +44,12 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 	if !slices.ContainsFunc(jobs, func(j rawJob) bool { return j.own.Get("forEach") != nil }) {
 		return jobs
 	}
-	defer func() { r.inJob = "" }()
+	defer func() { r.InJob = "" }()
 	x := expander{r.collector, map[string]*family{}, map[*family]bool{}}
 	var members int
 	var lastFile *tree.Source
 	for i := range jobs {
-		r.inJob = jobs[i].own.Str("name")
+		r.InJob = jobs[i].own.Str("name")
 		f := x.readFamily(jobs[i])
 		if f == nil {
 			continue
@@ -69,9 +69,9 @@ func (r *fileReader) expandForEach(jobs []rawJob) []rawJob {
 	}
 	var out []rawJob
 	for _, job := range jobs {
-		r.inJob = job.own.Str("name")
-		if f := x.families[r.inJob]; f != nil && f != job.family {
-			x.fail(job.own.Get("name").Pos, "name", "duplicate job name, also defined at "+fileLine(f.own.Get("name").Pos), "rename one of them")
+		r.InJob = job.own.Str("name")
+		if f := x.families[r.InJob]; f != nil && f != job.family {
+			x.Fail(job.own.Get("name").Pos, "name", "duplicate job name, also defined at "+fileLine(f.own.Get("name").Pos), "rename one of them")
 			continue
 		}
 		x.checkReferences(job)
@@ -94,7 +94,7 @@ func (x *expander) readFamily(job rawJob) *family {
 	}
 	key := tree.Spell(n, "forEach")
 	refuse := func(at tree.Pos, message, hint string) *family {
-		x.fail(at, "forEach", message, hint)
+		x.Fail(at, "forEach", message, hint)
 		return nil
 	}
 	if job.dag != "" {
@@ -109,7 +109,7 @@ func (x *expander) readFamily(job rawJob) *family {
 	case !v.Value.Is(tree.List) || v.Value.Bad:
 		return nil // The checker reports the error.
 	case !jobspec.IsVariableName(v.Key):
-		return refuse(v.Pos, quote(v.Key)+" is not a valid variable name", "use letters, digits and _")
+		return refuse(v.Pos, Quote(v.Key)+" is not a valid variable name", "use letters, digits and _")
 	case slices.Contains(jobspec.AgentVariables, v.Key):
 		return refuse(v.Pos, "the agent sets "+v.Key+" itself", "rename the variable")
 	case setsVariable(job, v.Key):
@@ -123,9 +123,9 @@ func (x *expander) readFamily(job rawJob) *family {
 		case value.Kind != tree.Scalar || value.Bad:
 			return nil // The checker reports the error.
 		case !forEachValue().MatchString(value.Text):
-			return refuse(value.Pos, quote(value.Text)+" cannot be part of a job's name", "use only the characters A-Z a-z 0-9 . _ -")
+			return refuse(value.Pos, Quote(value.Text)+" cannot be part of a job's name", "use only the characters A-Z a-z 0-9 . _ -")
 		case seen[value.Text]:
-			return refuse(value.Pos, quote(value.Text)+" is listed twice", "remove one of them")
+			return refuse(value.Pos, Quote(value.Text)+" is listed twice", "remove one of them")
 		}
 		seen[value.Text] = true
 	}
@@ -153,10 +153,10 @@ func (x *expander) checkReferences(job rawJob) {
 		case job.family.sharesVariable(f):
 			x.checkSameValues(n, "after", job.family, f)
 		case len(f.sorted) > maxJoinedValues:
-			x.fail(n.Pos, "after", fmt.Sprintf("%s has %d values, and a step can wait for at most %d", quote(f.name), len(f.sorted), maxJoinedValues),
+			x.Fail(n.Pos, "after", fmt.Sprintf("%s has %d values, and a step can wait for at most %d", Quote(f.name), len(f.sorted), maxJoinedValues),
 				"give this job the same "+tree.Spell(n, "forEach")+", or its own schedule")
 		case x.hasHashedSchedule(f):
-			x.fail(n.Pos, "after", "the jobs of "+quote(f.name)+" cannot form one chain, because H gives each of them a different schedule",
+			x.Fail(n.Pos, "after", "the jobs of "+Quote(f.name)+" cannot form one chain, because H gives each of them a different schedule",
 				"replace H by a number, and limit the concurrent runs with uses")
 		}
 	}
@@ -166,7 +166,7 @@ func (x *expander) checkReferences(job rawJob) {
 		case job.family.sharesVariable(f):
 			x.checkSameValues(n, "parameters.from", job.family, f)
 		default:
-			x.fail(n.Pos, "parameters.from", quote(f.name)+" defines several jobs, but a value must come from a single job",
+			x.Fail(n.Pos, "parameters.from", Quote(f.name)+" defines several jobs, but a value must come from a single job",
 				"name one of these jobs, such as "+memberName(f.name, f.sorted[0])+", or give this job the same "+tree.Spell(n, "forEach"))
 		}
 	}
@@ -179,8 +179,8 @@ func parametersOf(job rawJob) *tree.Node {
 
 func (x *expander) checkSameValues(n *tree.Node, key string, own, other *family) {
 	if !slices.Equal(own.sorted, other.sorted) {
-		x.fail(n.Pos, key, "this job and "+quote(other.name)+" have different values of "+own.variable.Key,
-			"list the same values as at "+fileLine(other.variable.Pos)+", or rename the variable to wait for all jobs of "+quote(other.name))
+		x.Fail(n.Pos, key, "this job and "+Quote(other.name)+" have different values of "+own.variable.Key,
+			"list the same values as at "+fileLine(other.variable.Pos)+", or rename the variable to wait for all jobs of "+Quote(other.name))
 	}
 }
 
@@ -259,7 +259,7 @@ func (x *expander) substitute(n *tree.Node, name, value string, secrets []string
 			return reference
 		}
 		if slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(secret, reference) }) {
-			x.note(n.Pos, "forEach", name+" is not substituted in a secret", "if the value of a variable is not a secret, set secret to false")
+			x.Note(n.Pos, "forEach", name+" is not substituted in a secret", "if the value of a variable is not a secret, set secret to false")
 			return reference
 		}
 		return value
@@ -324,7 +324,7 @@ func withText(n *tree.Node, text string) *tree.Node { return &tree.Node{Pos: n.P
 // ping the same check.
 func (b *jobBuilder) refuseSharedCheck() {
 	if n := b.all.Get("healthchecks"); b.family != nil && b.job.Healthchecks != nil {
-		b.fail(n.Pos, "healthchecks", "a job with "+tree.Spell(b.own, "forEach")+" cannot have healthchecks, because the success of one of its jobs would hide the failure of another",
+		b.Fail(n.Pos, "healthchecks", "a job with "+tree.Spell(b.own, "forEach")+" cannot have healthchecks, because the success of one of its jobs would hide the failure of another",
 			"set healthchecks only in other jobs, such as a step that waits for all of them")
 	}
 }

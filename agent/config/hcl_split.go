@@ -52,7 +52,7 @@ func splitHCL(src *tree.Source, schema *HCLKey, partSize int) (ends []int, _ Dia
 
 func (s *hclSplitter) exceeded(at int, hint, format string, limit int) {
 	if s.problem == nil {
-		s.problem = syntaxDiagnostics(s.src.Position(at), fmt.Sprintf(format, limit), hint)
+		s.problem = OneError(s.src.Position(at), fmt.Sprintf(format, limit), hint)
 	}
 }
 
@@ -83,7 +83,7 @@ func (s *hclSplitter) token() {
 		}
 	case c == '[', c == '{', c == '(':
 		if s.depth++; s.depth > maxDepth {
-			s.problem = syntaxDiagnostics(s.src.Position(start), tooDeep, "")
+			s.problem = OneError(s.src.Position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
 		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inLong && s.src.Text[start-1] != '{' {

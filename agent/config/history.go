@@ -28,7 +28,7 @@ func (h *History) readSizes(out *collector, s *tree.Node) {
 func noteAgeWithoutUnit(out *collector, n *tree.Node) {
 	if _, isNumber := parseInt(textOr(n, "")); isNumber {
 		message := tree.Spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.Text + " seconds"
-		out.note(n.Pos, "history.maxAge", message, "write "+n.Text+"d for days, or "+n.Text+"s for seconds")
+		out.Note(n.Pos, "history.maxAge", message, "write "+n.Text+"d for days, or "+n.Text+"s for seconds")
 	}
 }
 

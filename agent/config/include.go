@@ -17,7 +17,7 @@ func (r *fileReader) include(f *file, paths *tree.Node) {
 		case r.full:
 			return
 		case p.Text == "":
-			r.fail(p.Pos, "include", "include path is empty", "")
+			r.Fail(p.Pos, "include", "include path is empty", "")
 		case isPattern(p.Text):
 			// Their parent has no defaults, so those of one team do not reach the jobs of the including file.
 			f.includes = append(f.includes, &file{includes: r.includeMatches(p)})
@@ -51,12 +51,12 @@ func (r *fileReader) includeMatches(pattern *tree.Node) (files []*file) {
 	}
 	matches, err := r.expand(pattern, isIncludeOnly)
 	if err != nil {
-		r.fail(pattern.Pos, "include", quote(pattern.Text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
+		r.Fail(pattern.Pos, "include", Quote(pattern.Text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
 		return nil
 	}
 	matches = slices.DeleteFunc(matches, func(file string) bool { return !isConfigName(path.Base(file)) })
 	if len(matches) == 0 {
-		r.note(pattern.Pos, "include", "no file matches "+quote(pattern.Text), "the pattern is relative to this file's directory")
+		r.Note(pattern.Pos, "include", "no file matches "+Quote(pattern.Text), "the pattern is relative to this file's directory")
 	}
 	for _, match := range matches {
 		p := &tree.Node{Pos: pattern.Pos, Text: match}
@@ -79,6 +79,6 @@ func (r *fileReader) closesCycle(p *tree.Node, path string) bool {
 	if len(cycle) > 2*shown {
 		cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
 	}
-	r.fail(p.Pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+p.Path(), "")
+	r.Fail(p.Pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+p.Path(), "")
 	return true
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// invisibleHint is the hint for an invisible character.
-const invisibleHint = "replace it with a plain space, or remove it"
+// InvisibleHint is the hint for an invisible character.
+const InvisibleHint = "replace it with a plain space, or remove it"
 
 // invisibleNames has the invisible characters that are common in copied text.
 var invisibleNames = map[rune]string{
@@ -23,9 +23,9 @@ var invisibleNames = map[rune]string{
 	'\ufeff': "byte order mark",
 }
 
-// firstInvisible describes the first invisible character of a text, or returns "". It skips the joiners within emoji
+// FirstInvisible describes the first invisible character of a text, or returns "". It skips the joiners within emoji
 // and the words of other scripts.
-func firstInvisible(text string) string {
+func FirstInvisible(text string) string {
 	var previous rune
 	for _, r := range text {
 		joins := unicode.Is(unicode.Join_Control, r) && previous > unicode.MaxASCII
@@ -41,14 +41,14 @@ func firstInvisible(text string) string {
 	return ""
 }
 
-// hintInvisible returns the hint for a rejected line. It begins with an invisible character of the line, which is a
+// HintInvisible returns the hint for a rejected line. It begins with an invisible character of the line, which is a
 // likely cause.
-func hintInvisible(line, hint string) string {
-	name := firstInvisible(line)
-	if name == "" || hint == invisibleHint {
+func HintInvisible(line, hint string) string {
+	name := FirstInvisible(line)
+	if name == "" || hint == InvisibleHint {
 		return hint
 	}
-	return strings.TrimSuffix("this line contains "+name+": "+invisibleHint+"; "+hint, "; ")
+	return strings.TrimSuffix("this line contains "+name+": "+InvisibleHint+"; "+hint, "; ")
 }
 
 // escapeControls writes the characters that a terminal would interpret as escape sequences. Messages contain paths and

@@ -38,8 +38,8 @@ func defaultShell() string {
 // build sets and returns the typed form of a job.
 func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b := &jobBuilder{jr, r, r.settings(jr.entries[:0])}
-	b.job, b.inJob = new(b.defaultJob), b.own.Str("name")
-	defer func() { b.inJob = "" }()
+	b.job, b.InJob = new(b.defaultJob), b.own.Str("name")
+	defer func() { b.InJob = "" }()
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
 	b.job.Sensor = r.sensor
 	if b.bundled() {
@@ -107,11 +107,11 @@ func (r *rawJob) commandValue() *tree.Node { return cmp.Or(r.own.Get("command"),
 func (b *jobBuilder) name(key string, n *tree.Node) {
 	switch {
 	case n.Blank():
-		b.fail(n.Pos, key, "the name is empty", "")
+		b.Fail(n.Pos, key, "the name is empty", "")
 	case utf8.RuneCountInString(n.Text) > maxNameLength:
-		b.fail(n.Pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.Text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
+		b.Fail(n.Pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.Text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
 	case strings.ContainsFunc(n.Text, election.Misleads):
-		b.fail(n.Pos, key, "the name "+quote(n.Text)+" contains control characters", "remove them")
+		b.Fail(n.Pos, key, "the name "+Quote(n.Text)+" contains control characters", "remove them")
 	}
 }
 
@@ -122,7 +122,7 @@ func (b *jobBuilder) description(n *tree.Node) {
 	b.job.Description = strings.TrimSpace(n.Text)
 	if length := utf8.RuneCountInString(b.job.Description); length > maxDescriptionLength {
 		message := fmt.Sprintf("the description has %d characters, at most %d are allowed", length, maxDescriptionLength)
-		b.fail(n.Pos, "description", message, "link to a longer text")
+		b.Fail(n.Pos, "description", message, "link to a longer text")
 	}
 }
 
@@ -140,7 +140,7 @@ func (b *jobBuilder) key(key string, n *tree.Node) {
 		j.Implied.WrittenLabels = writtenLabels(n, j.Labels)
 	case "approval":
 		if hasCommand := b.commandValue() != nil || b.own.Get("image") != nil; j.Approval == hasCommand || j.Approval && b.own.Get("after") == nil {
-			b.fail(n.Pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
+			b.Fail(n.Pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
 		}
 	case "onReject":
 		if !j.Approval {
@@ -150,9 +150,9 @@ func (b *jobBuilder) key(key string, n *tree.Node) {
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
 		b.noteLinesForCmd(n)
 		if n.Kind == tree.List && len(n.Items) == 0 {
-			b.fail(n.Pos, key, "the command is an empty list", "list the program, then its arguments")
+			b.Fail(n.Pos, key, "the command is an empty list", "list the program, then its arguments")
 		} else if n.Kind == tree.List && n.Items[0].Blank() {
-			b.fail(n.Items[0].Pos, key, "the first entry of the command is empty", "list the program, then its arguments")
+			b.Fail(n.Items[0].Pos, key, "the first entry of the command is empty", "list the program, then its arguments")
 		}
 	case "shell":
 		b.noNUL(n, key)
@@ -184,7 +184,7 @@ func (b *jobBuilder) key(key string, n *tree.Node) {
 		j.OnMiss = b.hooks(key, n)
 	case "onLate":
 		if j.OnLate = b.hooks(key, n); j.SLA == (jobspec.SLA{}) && b.own.Get(key) != nil {
-			b.fail(n.Pos, key, tree.Spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
+			b.Fail(n.Pos, key, tree.Spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "onApproval":
 		if hooks := b.hooks(key, n); j.Approval {
@@ -204,7 +204,7 @@ func (b *jobBuilder) key(key string, n *tree.Node) {
 	case "statsd":
 		j.Statsd = shared(b.decoder, n, func() *report.Statsd { return decoded[report.Statsd](b.decoder, n, jobKeys.key(key), "statsd.") })
 		if h := n.Get("host"); h != nil && j.Statsd.Host == "" {
-			b.fail(h.Pos, "statsd.host", "host is blank", "")
+			b.Fail(h.Pos, "statsd.host", "host is blank", "")
 		}
 	}
 }
@@ -221,7 +221,7 @@ func (b *jobBuilder) partialRetry(n *tree.Node) {
 		b.ambiguous(n, "onFailure.retry", "the job is not retried, because it does not set the number of retries",
 			"to retry, add a number such as "+assignment(n, "retries", "3")+" to the job; to keep the job without retries, add "+assignment(n, "retries", "0"))
 	case r.Interrupted && r.Maximum == 0:
-		b.note(n.Get("maximumRetries").Pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+tree.Spell(n.Get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
+		b.Note(n.Get("maximumRetries").Pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+tree.Spell(n.Get("maximumRetries"), "maximumRetries")+" is 0", "set it to the number of retries")
 	}
 }
 
@@ -229,8 +229,8 @@ func (b *jobBuilder) partialRetry(n *tree.Node) {
 func (d *decoder) commandOf(n *tree.Node, key string) (line string, argv []string) {
 	for _, item := range n.OneOrMany() {
 		d.noNUL(item, key)
-		if name := firstInvisible(item.Text); name != "" {
-			d.note(item.Pos, key, "the command contains "+name+", which does not separate words", invisibleHint)
+		if name := FirstInvisible(item.Text); name != "" {
+			d.Note(item.Pos, key, "the command contains "+name+", which does not separate words", InvisibleHint)
 		}
 	}
 	if n.Kind == tree.Scalar {
@@ -242,7 +242,7 @@ func (d *decoder) commandOf(n *tree.Node, key string) (line string, argv []strin
 // noNUL rejects NUL, which cannot be passed to a process.
 func (d *decoder) noNUL(n *tree.Node, key string) {
 	if n.Kind == tree.Scalar && strings.Contains(n.Text, "\x00") {
-		d.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
+		d.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
 	}
 }
 
@@ -253,7 +253,7 @@ func (b *jobBuilder) replacedLists() {
 		path := func(n *tree.Node) *tree.Node { return n.Get(hook).Get("report").Get("shell").Get("command") }
 		own, inherited := path(b.own), path(b.defaults)
 		if own.Is(tree.List) && inherited.Is(tree.List) && !b.own.Get(hook).Get("report").IsShort() {
-			b.note(own.Pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
+			b.Note(own.Pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
 		}
 	}
 }
@@ -268,16 +268,16 @@ func (b *jobBuilder) streamPrefix(n *tree.Node) {
 		case strings.HasPrefix(text[i:], "{{"), strings.HasPrefix(text[i:], "}}"):
 			i++
 		case text[i] == '}':
-			b.fail(n.At(i), "streamPrefix", "unmatched } in "+tree.Spell(n, "streamPrefix"), hint)
+			b.Fail(n.At(i), "streamPrefix", "unmatched } in "+tree.Spell(n, "streamPrefix"), hint)
 			return
 		case text[i] == '{':
 			end := strings.IndexByte(text[i:], '}')
 			if end < 0 {
-				b.fail(n.At(i), "streamPrefix", "unclosed { in "+tree.Spell(n, "streamPrefix"), hint)
+				b.Fail(n.At(i), "streamPrefix", "unclosed { in "+tree.Spell(n, "streamPrefix"), hint)
 				return
 			}
 			if name := text[i+1 : i+end]; name != "job_name" && name != "stream_name" {
-				b.fail(n.At(i), "streamPrefix", "unknown placeholder "+quote(text[i:i+end+1])+" in "+tree.Spell(n, "streamPrefix"), hint)
+				b.Fail(n.At(i), "streamPrefix", "unknown placeholder "+Quote(text[i:i+end+1])+" in "+tree.Spell(n, "streamPrefix"), hint)
 				return
 			}
 			i += end

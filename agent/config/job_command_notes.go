@@ -22,7 +22,7 @@ func (b *jobBuilder) noteBackground() {
 	if len(settings) == 0 || run.UsesCmd(b.job.Shell) || !endsInBackground().MatchString(b.job.Command.Line) {
 		return
 	}
-	b.note(b.own.Get("command").Pos, "command", "the command ends in &, so the run does not wait for it: "+andList(settings)+plural(settings, " does", " do")+" not apply to the background process",
+	b.Note(b.own.Get("command").Pos, "command", "the command ends in &, so the run does not wait for it: "+AndList(settings)+plural(settings, " does", " do")+" not apply to the background process",
 		"remove the &")
 }
 
@@ -40,7 +40,7 @@ var shellArguments = lazyregexp.New(`\S\s+(?:[-+/]|[^\s/\\]+(?:\s+-|$))`)
 // noteShellArguments notes a shell such as "/bin/bash -e", which is taken as the name of one file. n may be nil.
 func (d *decoder) noteShellArguments(n *tree.Node, key string) {
 	if n.Is(tree.Scalar) && shellArguments().MatchString(n.Text) && !d.host.Executable(n.Text) {
-		d.note(n.Pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
+		d.Note(n.Pos, key, "the shell cannot have arguments: the whole value is taken as the name of a program",
 			"write only the path of the shell, and set its options in the command, as in: set -e; ...")
 	}
 }

@@ -20,11 +20,11 @@ func (b *jobBuilder) nodes() {
 		switch name := strings.TrimPrefix(item.Text, "!"); {
 		case item.Bad || item.Kind != tree.Scalar:
 		case name == "":
-			b.fail(item.Pos, "nodes", quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
+			b.Fail(item.Pos, "nodes", Quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
-			b.fail(item.Pos, "nodes", quote(item.Text)+" contains control characters", "remove them")
+			b.Fail(item.Pos, "nodes", Quote(item.Text)+" contains control characters", "remove them")
 		case seen[name]:
-			b.fail(item.Pos, "nodes", quote(name)+" is listed twice", "remove one of them")
+			b.Fail(item.Pos, "nodes", Quote(name)+" is listed twice", "remove one of them")
 		default:
 			seen[name] = true
 			b.job.Nodes = append(b.job.Nodes, item.Text)
@@ -41,7 +41,7 @@ func (b *jobBuilder) nodes() {
 	name := cmp.Or(b.nodeName, host)
 	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
 	if b.job.Excluded && b.ErrorCount() == 0 {
-		b.warn(n.Pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
+		b.Warn(n.Pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
 
@@ -82,7 +82,7 @@ func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 	b.checkedLimits[key] = isProblem
 	if err := b.host.CheckLimits(limit); err != nil {
 		n := b.all.Get(key)
-		b.add(n.Pos, Diagnostic{
+		b.Add(n.Pos, Diagnostic{
 			Severity: Warning, Key: key, Ignored: isProblem, Message: tree.Spell(n, key) + " has no effect here: " + err.Error(),
 			Hint: "the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory",
 		})

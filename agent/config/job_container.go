@@ -17,7 +17,7 @@ func (b *jobBuilder) container() {
 	if j.Image == "" {
 		for _, key := range []string{"network", "volumes"} {
 			if n := b.own.Get(key); n != nil {
-				b.fail(n.Pos, key, key+" applies only to the new container of a job with image", "set image, or remove this key")
+				b.Fail(n.Pos, key, key+" applies only to the new container of a job with image", "set image, or remove this key")
 			}
 		}
 		j.Network, j.Volumes = "", nil
@@ -40,13 +40,13 @@ func (b *jobBuilder) choosePlace() {
 	ownsContainer, ownsImage := b.own.Str("container") != "", b.own.Str("image") != ""
 	switch {
 	case j.Approval && ownsContainer:
-		b.fail(b.own.Get("container").Pos, "container", "an approval runs no command, so it cannot have a container", "remove this key")
+		b.Fail(b.own.Get("container").Pos, "container", "an approval runs no command, so it cannot have a container", "remove this key")
 		fallthrough
 	case j.Approval:
 		j.Container, j.Image = "", ""
 	case j.Container == "" || j.Image == "":
 	case ownsContainer == ownsImage:
-		b.fail(b.all.Get("image").Pos, "image", "a job cannot have both container and image",
+		b.Fail(b.all.Get("image").Pos, "image", "a job cannot have both container and image",
 			"keep container to use a running container, or image to get a new container for each run")
 	case ownsContainer:
 		j.Image = ""
@@ -54,7 +54,7 @@ func (b *jobBuilder) choosePlace() {
 		j.Container = ""
 	}
 	if n := b.own.Get("image"); n != nil && !n.Bad && !ownsImage && !j.Approval && b.commandValue() == nil {
-		b.fail(n.Pos, "image", "the job has neither an image nor a command", "name an image, or set command")
+		b.Fail(n.Pos, "image", "the job has neither an image nor a command", "name an image, or set command")
 	}
 }
 
@@ -71,22 +71,22 @@ func (b *jobBuilder) checkRunningContainer(n *tree.Node) {
 
 	inCluster := b.cfg.Cluster != nil && b.cfg.Cluster.ElectLeader || b.bundled()
 	if inCluster && j.ClusterPolicy != election.EveryNode && len(j.Nodes) == 0 {
-		b.warn(n.Pos, "container", "the job has no nodes, so it can be given to a node that lacks the container "+j.Container,
+		b.Warn(n.Pos, "container", "the job has no nodes, so it can be given to a node that lacks the container "+j.Container,
 			"list the nodes that have the container in nodes")
 	}
 }
 
 func (b *jobBuilder) checkImage(n *tree.Node) {
 	if err := container.CheckImage(b.job.Image); err != nil {
-		b.fail(n.Pos, "image", quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
+		b.Fail(n.Pos, "image", Quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
 	}
 	for _, item := range b.all.Get("volumes").Elements() {
 		if err := container.CheckVolume(item.Text); err != nil && item.Kind == tree.Scalar && !item.Bad {
-			b.fail(item.Pos, "volumes", "the volume "+quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
+			b.Fail(item.Pos, "volumes", "the volume "+Quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
 		}
 	}
 	if n := b.own.Get("command"); n.Is(tree.Scalar) && n.Blank() {
-		b.fail(n.Pos, "command", "the command is empty", "to run the image's own command, remove this key")
+		b.Fail(n.Pos, "command", "the command is empty", "to run the image's own command, remove this key")
 	}
 }
 
@@ -96,10 +96,10 @@ func (b *jobBuilder) checkAnyContainer(key string) {
 	b.refuseIn(key, "lostAfter", j.LostAfter != 0, "remove lostAfter: the agent cannot stop a run in time while the container engine hangs")
 	b.refuseIn(key, "nice", j.Nice != 0, "begin the command with nice")
 	if n := b.all.Get("group"); n != nil && b.all.Get("user") == nil {
-		b.fail(n.Pos, "group", "in a container, group needs user", "set user too")
+		b.Fail(n.Pos, "group", "in a container, group needs user", "set user too")
 	}
 	if runtime.GOOS != "linux" && !b.disk.portable && !j.Excluded {
-		b.fail(b.all.Get(key).Pos, key, "jobs in containers need an agent on Linux", "run the agent in a container, and mount the engine's socket")
+		b.Fail(b.all.Get(key).Pos, key, "jobs in containers need an agent on Linux", "run the agent in a container, and mount the engine's socket")
 	}
 }
 
@@ -112,7 +112,7 @@ func (b *jobBuilder) refuseIn(place, key string, hasEffect bool, hint string) {
 	if b.own.Get(key) == nil {
 		hint = "move " + tree.Spell(n, key) + " from defaults to the jobs that need it"
 	}
-	b.fail(n.Pos, key, tree.Spell(n, key)+" cannot be combined with "+place, hint)
+	b.Fail(n.Pos, key, tree.Spell(n, key)+" cannot be combined with "+place, hint)
 }
 
 // engineCommand matches the beginning of a command that runs work in a container. The group is exec or run.
@@ -133,5 +133,5 @@ func (b *jobBuilder) noteEngineCommand() {
 	if match[1] == "run" {
 		hint = "set image, and network and volumes if necessary, and keep only the inner command"
 	}
-	b.note(n.Pos, "command", "the time limit and cancel end only the engine's client, and the work in the container continues", hint)
+	b.Note(n.Pos, "command", "the time limit and cancel end only the engine's client, and the work in the container continues", hint)
 }

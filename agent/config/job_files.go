@@ -24,7 +24,7 @@ type fileProblem struct {
 func (b *jobBuilder) unusableFile(p fileProblem, needed bool) {
 	newVersion := b.bundled() && !bundleOf(b.own.Src).WasInEffect
 	if !b.starting || newVersion {
-		b.fail(p.at, p.key, p.message, p.hint)
+		b.Fail(p.at, p.key, p.message, p.hint)
 		return
 	}
 	b.continueWithout(p, needed)
@@ -33,7 +33,7 @@ func (b *jobBuilder) unusableFile(p fileProblem, needed bool) {
 // continueWithout warns of a problem with a file, and disables the job if it needs the file.
 func (b *jobBuilder) continueWithout(p fileProblem, needed bool) {
 	if !needed {
-		b.warn(p.at, p.key, p.message, p.hint)
+		b.Warn(p.at, p.key, p.message, p.hint)
 		return
 	}
 	b.disable(&tree.Node{Pos: p.at}, p.key, p.message, nil)

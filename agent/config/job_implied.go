@@ -18,7 +18,7 @@ func (b *jobBuilder) impliedDefaults() {
 func (b *jobBuilder) noteUncapturedRules() {
 	note := func(rule, capture string) {
 		n := b.all.Get("failsWhen").Get(rule)
-		b.note(n.Pos, "failsWhen."+rule, tree.Spell(n, rule)+" has no effect, because "+tree.Spell(n, capture)+" is false", "remove one of the keys")
+		b.Note(n.Pos, "failsWhen."+rule, tree.Spell(n, rule)+" has no effect, because "+tree.Spell(n, capture)+" is false", "remove one of the keys")
 	}
 	if b.job.FailsWhen.ProducesStdout && !b.job.CaptureStdout {
 		note("producesStdout", "captureStdout")

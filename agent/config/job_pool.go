@@ -10,12 +10,12 @@ import (
 func (b *jobBuilder) notePoolKeys() {
 	if n := b.own.Get("distribution"); n != nil && !n.Bad {
 		if when := b.whenDistributionIsIgnored(); when != "" {
-			b.note(n.Pos, "distribution", "distribution has no effect "+when, "remove it")
+			b.Note(n.Pos, "distribution", "distribution has no effect "+when, "remove it")
 		}
 	}
 	if n := b.own.Get("onFailure").Get("retry").Get("elsewhere"); n != nil && b.job.Retry.Elsewhere {
 		if when := b.whenElsewhereIsIgnored(); when != "" {
-			b.note(n.Pos, "onFailure.retry.elsewhere", "elsewhere has no effect "+when, "remove it")
+			b.Note(n.Pos, "onFailure.retry.elsewhere", "elsewhere has no effect "+when, "remove it")
 		}
 	}
 }

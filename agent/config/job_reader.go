@@ -75,7 +75,7 @@ func (jr *jobReader) read(raw []rawJob) {
 			if bundleOf(r.own.Src) != bundleOf(first.own.Src) {
 				hint = "define the job either in the host's configuration or in the applied files, not in both"
 			}
-			jr.add(r.own.Get("name").Pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
+			jr.Add(r.own.Get("name").Pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
 				Message: "duplicate job name, first defined at " + fileLine(first.own.Get("name").Pos), Hint: hint})
 		}
 	}
@@ -110,7 +110,7 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	}
 	for _, jobs := range groups {
 		if n := len(jobs); n >= 10 && 4*n > total {
-			out.warn(jobs[0].Get("schedule").Pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes, or give them a limit with uses")
+			out.Warn(jobs[0].Get("schedule").Pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes, or give them a limit with uses")
 		}
 	}
 }
@@ -133,7 +133,7 @@ func (l *loader) leaseRoom() {
 	if size := packed.Estimate(names, before, len(schedules)); size > packed.Limit {
 		message := fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB: the jobs that do not fit will not run",
 			len(names), (size+1023)>>10, packed.Limit>>10)
-		l.warn(l.clusterAt, "cluster.backend", message,
+		l.Warn(l.clusterAt, "cluster.backend", message,
 			"shorten the job names, divide the jobs among clusters with different leaseNames, or use another backend")
 	}
 }
@@ -156,10 +156,10 @@ func (c *chains) link(r *rawJob) bool {
 		return job.Schedule != nil
 	}
 	c.done[r], c.path = false, append(c.path, job.Name)
-	defer func() { c.done[r], c.path, c.inJob = true, c.path[:len(c.path)-1], "" }()
+	defer func() { c.done[r], c.path, c.InJob = true, c.path[:len(c.path)-1], "" }()
 	refuse := func(message, hint string) bool {
-		c.inJob = job.Name
-		c.fail(n.Pos, "after", message, hint)
+		c.InJob = job.Name
+		c.Fail(n.Pos, "after", message, hint)
 		return false
 	}
 	switch {
@@ -176,7 +176,7 @@ func (c *chains) link(r *rawJob) bool {
 			return true
 		}
 		if dependency == nil {
-			return refuse("unknown job "+quote(name), suggest(c.collector, name, c.byName, ""))
+			return refuse("unknown job "+Quote(name), suggest(c.collector, name, c.byName, ""))
 		}
 		if done, visited := c.done[dependency]; visited && !done {
 			cycle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
@@ -193,17 +193,17 @@ func (c *chains) link(r *rawJob) bool {
 		before := dependency.job
 		switch {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
-			return refuse(quote(name)+" is disabled, so this job would never run", "disable this job too, or remove "+quote(name)+" from after")
+			return refuse(Quote(name)+" is disabled, so this job would never run", "disable this job too, or remove "+Quote(name)+" from after")
 		case before.Schedule.Reboot():
-			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
+			return refuse(Quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
 		case before.Local != job.Local:
-			return refuse("only one of this job and "+quote(name)+" is Local, and a chain cannot mix Local with other policies", "give them the same clusterPolicy")
+			return refuse("only one of this job and "+Quote(name)+" is Local, and a chain cannot mix Local with other policies", "give them the same clusterPolicy")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
-			return refuse("this job and "+quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
+			return refuse("this job and "+Quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:
-			return refuse("the job depends on tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which run independently of each other", "list jobs from one chain only")
+			return refuse("the job depends on tasks of the DAGs "+Quote(dag)+" and "+Quote(before.DAG)+", which run independently of each other", "list jobs from one chain only")
 		case job.Schedule != nil && (job.Schedule.Canonical() != before.Schedule.Canonical() || job.Timezone != before.Timezone):
-			return refuse(quote(job.After[0])+" and "+quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
+			return refuse(Quote(job.After[0])+" and "+Quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
 		}
 		dag = cmp.Or(dag, before.DAG)
 		job.Schedule, job.DayMatch, job.UTC, job.Timezone, job.Location = before.Schedule, before.DayMatch, before.UTC, before.Timezone, before.Location
@@ -211,7 +211,7 @@ func (c *chains) link(r *rawJob) bool {
 	job.ScheduleText = "after " + strings.Join(job.After, ", ")
 	// Its rounds are queued and run in order, like missed firings.
 	job.OnMissed, job.MissedWithin, job.CatchupJitter = jobspec.MissedRunAll, 0, 0
-	c.inJob = job.Name
+	c.InJob = job.Name
 	c.noEffect(r.own, "", "on a job with after", "set this key on the first job of the chain",
 		"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc")
 	return true

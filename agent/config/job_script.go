@@ -44,9 +44,9 @@ func (b *jobBuilder) scriptPath() *tree.Node {
 	switch {
 	case len(words) > 0 && words[0].Kind != tree.Scalar: // The checker reports it.
 	case b.own.Get("command") != nil:
-		b.fail(n.Pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
+		b.Fail(n.Pos, "script", "a job cannot have both command and script", "remove one of them; to deploy a file for a command, list it in files")
 	case len(words) == 0 || words[0].Blank():
-		b.fail(n.Pos, "script", "the path of the script is empty", "write the path, or a list of the path and the arguments")
+		b.Fail(n.Pos, "script", "the path of the script is empty", "write the path, or a list of the path and the arguments")
 	default:
 		b.commandOf(n, "script")
 		b.job.Command.Argv = texts(words)
@@ -92,17 +92,17 @@ func (b *jobBuilder) readScript(set *jobfiles.Set, n *tree.Node) error {
 	problem := &fileProblem{at: n.Pos, key: "script"}
 	switch fault := editorFault(name, text); {
 	case fault != "":
-		problem.message, problem.hint = "the script "+quote(n.Text)+" "+fault, editorFaultHint
+		problem.message, problem.hint = "the script "+Quote(n.Text)+" "+fault, editorFaultHint
 	case len(bytes.TrimSpace(text)) == 0:
-		problem.message = "the script " + quote(n.Text) + " is empty"
+		problem.message = "the script " + Quote(n.Text) + " is empty"
 	case interpreter == nil && bytes.IndexByte(text, 0) >= 0:
-		problem.message = quote(n.Text) + " is a binary file, not a script"
+		problem.message = Quote(n.Text) + " is a binary file, not a script"
 		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.Text
 	case interpreter == nil && bytes.HasPrefix(bytes.TrimSpace(text), []byte("#!")):
-		problem.message = "the script " + quote(n.Text) + " does not begin with a complete #! line"
+		problem.message = "the script " + Quote(n.Text) + " does not begin with a complete #! line"
 		problem.hint = "name the interpreter in the first line, and remove any empty lines and spaces before the #!"
 	case interpreter == nil && otherLanguages[extension] != "" && isUnixShell(b.all.Str("shell")):
-		problem.message = "the script " + quote(n.Text) + " has no #! line, so the shell would run it"
+		problem.message = "the script " + Quote(n.Text) + " has no #! line, so the shell would run it"
 		problem.hint = "begin the script with a line such as #!/usr/bin/env " + otherLanguages[extension]
 	default:
 		b.job.Script = &jobspec.Script{Name: name, Interpreter: interpreter}
@@ -147,7 +147,7 @@ func (b *jobBuilder) warnOfIgnoredInterpreter() {
 	shell := run.ShellArgv(b.all.Str("shell"), "")[0]
 	isShell := func(word string) bool { return path.Base(word) == path.Base(shell) }
 	if !slices.ContainsFunc(strings.Fields(strings.Join(interpreter, " ")), isShell) {
-		b.warn(b.commandValue().Pos, "command", "the #! line of a command has no effect: the job's shell is "+shell,
+		b.Warn(b.commandValue().Pos, "command", "the #! line of a command has no effect: the job's shell is "+shell,
 			"name the interpreter in shell, or move the command to a file and name that in script")
 	}
 }
@@ -176,6 +176,6 @@ func (b *jobBuilder) warnOfSourcedFile(list *tree.Node, f *jobfiles.File) {
 		return
 	}
 	if fault := editorFault(f.Name, f.Content); fault != "" {
-		b.warn(list.Pos, "files", "the shell script "+quote(f.Name)+" "+fault, editorFaultHint)
+		b.Warn(list.Pos, "files", "the shell script "+Quote(f.Name)+" "+fault, editorFaultHint)
 	}
 }

@@ -56,15 +56,15 @@ func analyzeScript(use scriptUse) (analyzedScript, error) {
 func (b *jobBuilder) reportAnalysis(a shelltext.Analysis, key, syntaxHint string) {
 	at := b.all.Get(key).Pos
 	if a.LosesPipefail {
-		b.warn(at, key, "the "+key+" runs without pipefail, because it cannot be parsed: "+a.Err.Error(), syntaxHint)
+		b.Warn(at, key, "the "+key+" runs without pipefail, because it cannot be parsed: "+a.Err.Error(), syntaxHint)
 	}
 	for _, f := range a.Findings {
 		line := fmt.Sprintf("line %d of the %s", f.Line, key)
 		switch f.Kind {
 		case shelltext.UncheckedFilter:
-			b.note(at, key, "the grep -v in "+line+" fails the run if it leaves no line", "to allow that, write { grep -v PATTERN || [ $? = 1 ]; }")
+			b.Note(at, key, "the grep -v in "+line+" fails the run if it leaves no line", "to allow that, write { grep -v PATTERN || [ $? = 1 ]; }")
 		case shelltext.UnseenCode:
-			b.warn(at, key, "$? is always 0 in "+line+", because the shell has the option -e and stops at a failure before that line",
+			b.Warn(at, key, "$? is always 0 in "+line+", because the shell has the option -e and stops at a failure before that line",
 				"write if ! COMMAND; then …, or begin with set +e")
 		}
 	}

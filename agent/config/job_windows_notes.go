@@ -22,7 +22,7 @@ func (b *jobBuilder) useWindowsZone() {
 	}
 	b.job.Timezone, b.job.Location = "UTC", time.UTC
 	if elects {
-		b.note(b.all.Get("utc").Pos, "utc", "this schedule uses UTC: with leader election, the local time zone of Windows cannot be used",
+		b.Note(b.all.Get("utc").Pos, "utc", "this schedule uses UTC: with leader election, the local time zone of Windows cannot be used",
 			"set the zone explicitly, such as timezone: Europe/Berlin")
 	}
 }
@@ -31,6 +31,6 @@ func (b *jobBuilder) useWindowsZone() {
 func (b *jobBuilder) noteLinesForCmd(command *tree.Node) {
 	hasSeveralLines := strings.Contains(strings.TrimRight(b.job.Command.Line, " \t\r\n"), "\n")
 	if hasSeveralLines && !b.disk.portable && run.UsesCmd(b.job.Shell) {
-		b.note(command.Pos, "command", "cmd.exe runs only the first line of this command", "join the lines with &&, or move them to a script")
+		b.Note(command.Pos, "command", "cmd.exe runs only the first line of this command", "join the lines with &&, or move them to a script")
 	}
 }

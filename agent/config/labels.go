@@ -14,17 +14,17 @@ func (d *decoder) labels(n *tree.Node, key string) map[string]string {
 	var labels map[string]string
 	for _, e := range n.Members() {
 		if err := jobset.CheckKey(e.Key); err != nil {
-			d.fail(e.Pos, key, err.Error(), jobset.KeyHint)
+			d.Fail(e.Pos, key, err.Error(), jobset.KeyHint)
 			break
 		}
 		if !e.Value.Is(tree.Scalar) || e.Value.Text == "" || e.Value.Null {
 			continue
 		}
 		if err := jobset.CheckValue(e.Value.Text); err != nil {
-			d.fail(e.Value.Pos, key+"."+e.Key, err.Error(), "write a short text on one line")
+			d.Fail(e.Value.Pos, key+"."+e.Key, err.Error(), "write a short text on one line")
 		}
 		if len(labels) == jobset.MaxLabels {
-			d.fail(e.Pos, key, fmt.Sprintf("at most %d labels are allowed, including inherited labels", jobset.MaxLabels), "remove some of them")
+			d.Fail(e.Pos, key, fmt.Sprintf("at most %d labels are allowed, including inherited labels", jobset.MaxLabels), "remove some of them")
 			break
 		}
 		if labels == nil {

@@ -55,7 +55,7 @@ func foreignFormat(src *tree.Source) Diagnostics {
 			continue
 		}
 		if at := f.mark().FindSubmatchIndex(head); at != nil && (f.all == nil || f.all().Match(head)) {
-			return syntaxDiagnostics(src.Position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
+			return OneError(src.Position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
 	return nil

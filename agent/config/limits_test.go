@@ -136,8 +136,8 @@ func TestManyIncludes(t *testing.T) {
 func TestManyProblems(t *testing.T) {
 	cfg, ds := loadFiles(t, testHost{}, yamlFile("jobs:\n"+strings.Repeat("  - {nam: x}\n", 3000)))
 	assert.Nil(t, cfg, "the configuration should be rejected")
-	if len(ds) != maxDiagnostics+1 {
-		t.Fatalf("got %d diagnostics, want %d and a summary", len(ds), maxDiagnostics)
+	if len(ds) != MaxDiagnostics+1 {
+		t.Fatalf("got %d diagnostics, want %d and a summary", len(ds), MaxDiagnostics)
 	}
 	assert.Empty(t, ds[len(ds)-1].File, "the summary should not name a file")
 }

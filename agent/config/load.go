@@ -244,7 +244,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.InMemory = all.Find("dataDir") != nil && cfg.DataDir == ""
 	if n := all.Get("shutdownTimeout"); n != nil {
 		if v, ok := parseSeconds(n.Text); ok && !(v > 0) {
-			l.fail(n.Pos, "shutdownTimeout", tree.Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.Text), "remove the key to wait without a limit")
+			l.Fail(n.Pos, "shutdownTimeout", tree.Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+Quote(n.Text), "remove the key to wait without a limit")
 		}
 	}
 	cfg.Logging = readLogging(l.decoder, all)

@@ -13,7 +13,7 @@ func (b *jobBuilder) local() {
 	b.job.Local = true
 	b.job.ClusterPolicy = election.EveryNode
 	if b.bundled() {
-		b.fail(b.all.Get("clusterPolicy").Pos, "clusterPolicy", "a Local job belongs to one host, and cannot be applied to the cluster",
+		b.Fail(b.all.Get("clusterPolicy").Pos, "clusterPolicy", "a Local job belongs to one host, and cannot be applied to the cluster",
 			"move the job to that host's own configuration, or use clusterPolicy: EveryNode and select the host with the nodes key")
 	}
 	if n := b.all.Get("nodes"); len(n.Elements()) > 0 {
@@ -21,6 +21,6 @@ func (b *jobBuilder) local() {
 		if b.own.Get("nodes") == nil {
 			hint = "set this key to [] for this job, or choose another clusterPolicy"
 		}
-		b.fail(n.Pos, "nodes", "a Local job cannot have nodes: it runs on its own host, without the cluster", hint)
+		b.Fail(n.Pos, "nodes", "a Local job cannot have nodes: it runs on its own host, without the cluster", hint)
 	}
 }

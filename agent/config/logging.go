@@ -14,7 +14,7 @@ func readLogging(d *decoder, top *tree.Node) Logging {
 	for _, short := range []string{"logLevel", "logFormat"} {
 		key := strings.ToLower(strings.TrimPrefix(short, "log"))
 		if n, own := top.Get(short), s.Get(key); n.Is(tree.Scalar) && own != nil {
-			d.fail(own.Pos, "logging."+key, "logging."+key+" and "+tree.Spell(n, short)+" are both set, the other one is in "+fileLine(n.Pos), "keep one of the two")
+			d.Fail(own.Pos, "logging."+key, "logging."+key+" and "+tree.Spell(n, short)+" are both set, the other one is in "+fileLine(n.Pos), "keep one of the two")
 		}
 	}
 	if v := s.Get("version"); v != nil {
@@ -23,16 +23,16 @@ func readLogging(d *decoder, top *tree.Node) Logging {
 	}
 	for _, key := range []string{"incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"} {
 		if n := s.Get(key); n != nil {
-			d.warn(n.Pos, "logging."+key, "logging."+key+" is part of a Python logging configuration and has no effect without version: 1", "use level, format, file and rotation")
+			d.Warn(n.Pos, "logging."+key, "logging."+key+" is part of a Python logging configuration and has no effect without version: 1", "use level, format, file and rotation")
 		}
 	}
 	d.overlay(s, loggingKeys, "logging.", &out)
 	if n := s.Get("stream"); n != nil && out.File != "" {
-		d.warn(n.Pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
+		d.Warn(n.Pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
 	}
 	if n := s.Get("rotation"); n.Is(tree.Mapping) {
 		if out.File == "" {
-			d.warn(n.Pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
+			d.Warn(n.Pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
 		}
 		rotation := struct{ MaxSizeMB, MaxFiles int }{MaxFiles: 5}
 		d.overlay(n, loggingKeys.key("rotation"), "logging.rotation.", &rotation)
@@ -50,11 +50,11 @@ var pythonLevels = map[string]string{
 func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool) {
 	const key = "logging"
 	if version.Text != "1" {
-		d.fail(version.Pos, key+".version", "logging.version must be 1, not "+quote(version.Text), "")
+		d.Fail(version.Pos, key+".version", "logging.version must be 1, not "+Quote(version.Text), "")
 	}
 	for _, own := range []string{"level", "format", "file", "stream", "rotation"} {
 		if n := s.Get(own); n != nil {
-			d.warn(n.Pos, key+"."+own, key+"."+own+" has no effect with version: 1", "remove version and the keys of the Python configuration")
+			d.Warn(n.Pos, key+"."+own, key+"."+own+" has no effect with version: 1", "remove version and the keys of the Python configuration")
 		}
 	}
 	used := map[string]bool{}
@@ -64,13 +64,13 @@ func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool)
 			if level := pythonLevels[strings.ToUpper(n.Text)]; level != "" {
 				out.Level = level
 			} else {
-				d.warn(n.Pos, key, "unknown level "+quote(n.Text)+" is ignored", "")
+				d.Warn(n.Pos, key, "unknown level "+Quote(n.Text)+" is ignored", "")
 			}
 		}
 		for _, item := range logger.Get("handlers").Elements() {
 			used[item.Text] = true
 			if s.Get("handlers").Get(item.Text) == nil {
-				d.warn(item.Pos, key, "unknown handler "+quote(item.Text), "")
+				d.Warn(item.Pos, key, "unknown handler "+Quote(item.Text), "")
 			}
 		}
 	}
@@ -78,24 +78,24 @@ func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool)
 	for _, e := range s.Get("handlers").Members() {
 		switch {
 		case !used[e.Key]:
-			d.warn(e.Pos, key+".handlers."+e.Key, "the handler "+quote(e.Key)+" is not used by the logger root or yacron2", "")
+			d.Warn(e.Pos, key+".handlers."+e.Key, "the handler "+Quote(e.Key)+" is not used by the logger root or yacron2", "")
 		case taken != "":
-			d.warn(e.Pos, key+".handlers."+e.Key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.Key)+" is not", "")
+			d.Warn(e.Pos, key+".handlers."+e.Key, "only one handler is supported: the handler "+Quote(taken)+" is used, "+Quote(e.Key)+" is not", "")
 		case out.handler(d, e):
 			taken = e.Key
 		}
 	}
 	for _, rest := range []string{"formatters", "filters"} {
 		if n := s.Get(rest); n != nil {
-			d.warn(n.Pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
+			d.Warn(n.Pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
 		}
 	}
 	for _, e := range loggers.Members() {
 		if e.Key != "yacron2" {
-			d.warn(e.Pos, key+".loggers."+e.Key, "the logger "+quote(e.Key)+" is not supported", "")
+			d.Warn(e.Pos, key+".loggers."+e.Key, "the logger "+Quote(e.Key)+" is not supported", "")
 		}
 	}
-	d.warn(version.Pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
+	d.Warn(version.Pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
 }
 
 // handler applies one handler of a dictConfig and reports whether it is supported.
@@ -110,7 +110,7 @@ func (out *Logging) handler(d *decoder, e tree.Entry) bool {
 	case "logging.FileHandler", "logging.handlers.RotatingFileHandler", "logging.handlers.WatchedFileHandler":
 		out.File = h.Str("filename")
 		if out.File == "" {
-			d.warn(e.Pos, "logging.handlers."+e.Key, "the handler "+quote(e.Key)+" has no filename", "")
+			d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler "+Quote(e.Key)+" has no filename", "")
 			return false
 		}
 		if v, ok := intOf(h.Get("maxBytes")); ok && v > 0 {
@@ -120,7 +120,7 @@ func (out *Logging) handler(d *decoder, e tree.Entry) bool {
 			}
 		}
 	default:
-		d.warn(e.Pos, "logging.handlers."+e.Key, "the handler class "+quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
+		d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler class "+Quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
 		return false
 	}
 	return true

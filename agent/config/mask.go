@@ -80,7 +80,7 @@ func credentialAt(value string) int {
 		lastWord := before[strings.LastIndexAny(before, " \t{,\"'?&")+1:]
 		name := strings.TrimLeft(lastWord, "-")
 		from = separator + 1
-		isSensitive := plainKey(name) && sensitive.Header(name)
+		isSensitive := PlainKey(name) && sensitive.Header(name)
 		if isSensitive || strings.EqualFold(name, "url") || strings.EqualFold(name, "value") {
 			return len(value) - len(strings.TrimLeft(value[from:], " "))
 		}
@@ -164,4 +164,4 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 }
 
 // quoteURL returns an address for messages, with the user info of a URL masked.
-func quoteURL(address string) string { return quote(sensitive.WithoutLogin(address)) }
+func quoteURL(address string) string { return Quote(sensitive.WithoutLogin(address)) }

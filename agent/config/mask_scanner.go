@@ -231,7 +231,7 @@ func (s *maskScanner) enterKey(length int, block bool) {
 	s.levels = append(s.levels, nesting{field: f, column: s.column(), labeled: block && takesLabel})
 
 	isKnown := f != nil || name == "<<" || schemaNames()[name]
-	shown := isKnown || (parent.showsNames() && plainKey(name))
+	shown := isKnown || (parent.showsNames() && PlainKey(name))
 	s.pass(s.at+length, shown)
 }
 

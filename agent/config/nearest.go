@@ -6,17 +6,17 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// nearest returns the candidate that most resembles a word, or "" if none is near:
+// Nearest returns the candidate that most resembles a word, or "" if none is near:
 // the same letters in another case or with other separators, few typing errors, or
 // one cut off.
-func nearest(word string, candidates []string) string {
-	plain := plainWord(word)
+func Nearest(word string, candidates []string) string {
+	plain := PlainWord(word)
 	if len(plain) > 100 {
 		return "" // no name is that long
 	}
 	best, distance := "", min(len(plain), max(3, len(plain)/4+2)) // two letters may always be swapped
 	for _, c := range candidates {
-		p := plainWord(c)
+		p := PlainWord(c)
 		if p == plain {
 			return c
 		}
@@ -31,9 +31,9 @@ func nearest(word string, candidates []string) string {
 	return best
 }
 
-// didYouMean returns a hint that names the nearest candidate, or fallback if none is near.
-func didYouMean(word string, candidates []string, fallback string) string {
-	if near := nearest(word, candidates); near != "" {
+// DidYouMean returns a hint that names the nearest candidate, or fallback if none is near.
+func DidYouMean(word string, candidates []string, fallback string) string {
+	if near := Nearest(word, candidates); near != "" {
 		return "did you mean " + near + "?"
 	}
 	return fallback
@@ -42,5 +42,5 @@ func didYouMean(word string, candidates []string, fallback string) string {
 // separators removes word separators, which suggestions ignore.
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// plainWord returns a word in lower case and without separators, as suggestions compare it.
-func plainWord(s string) string { return separators.Replace(strings.ToLower(s)) }
+// PlainWord returns a word in lower case and without separators, as suggestions compare it.
+func PlainWord(s string) string { return separators.Replace(strings.ToLower(s)) }

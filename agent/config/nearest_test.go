@@ -11,6 +11,6 @@ func TestNearest(t *testing.T) {
 	for word, want := range map[string]string{
 		"capture_stdout": "captureStdout", "captureStdOut": "captureStdout", "captureSdterr": "captureStderr", "shel": "shell", "usr": "user", "wholly": "", "": "",
 	} {
-		assert.Equal(t, want, nearest(word, words), "nearest(%q)", word)
+		assert.Equal(t, want, Nearest(word, words), "nearest(%q)", word)
 	}
 }

@@ -100,10 +100,10 @@ func readOnProblem(d *decoder, section *tree.Node) *OnProblem {
 	case len(section.Entries) == 0: // the default mail is turned off on purpose
 	case d.ErrorCount() > 0: // the receiver may only be malformed
 	case len(p.Routes) > 0:
-		d.fail(section.Pos, "onProblem.report", "routes require a receiver in "+tree.Spell(section, "onProblem")+".notify",
+		d.Fail(section.Pos, "onProblem.report", "routes require a receiver in "+tree.Spell(section, "onProblem")+".notify",
 			"add a receiver there for the problems of hosts and of jobs that match no route")
 	default:
-		d.warn(section.Pos, "onProblem", tree.Spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
+		d.Warn(section.Pos, "onProblem", tree.Spell(section, "onProblem")+" has no receiver, so nothing is sent", addReceiverHint)
 	}
 	return nil
 }
@@ -127,14 +127,14 @@ func noteCrontabDefaults(c *collector, defaults *tree.Node, hasOnProblem bool) {
 		hint = "to be notified of problems with any job or crontab entry, set notify at the top level"
 	}
 	keys := lists.Map(unused, func(e tree.Entry) string { return tree.Spell(e.Value, e.Key) })
-	c.note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
+	c.Note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+AndList(keys), hint)
 }
 
 // warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.
 func (l *loader) warnOfClusterReports(all *tree.Node) {
 	for _, key := range alertKeys {
 		if e := all.Find(key); e != nil && l.cfg.Confined {
-			l.warn(e.Pos, key, "a confined worker does not send "+tree.Spell(e.Value, key), "set this key on the voters, which also cover this host")
+			l.Warn(e.Pos, key, "a confined worker does not send "+tree.Spell(e.Value, key), "set this key on the voters, which also cover this host")
 		}
 	}
 }

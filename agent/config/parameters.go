@@ -29,17 +29,17 @@ func (b *jobBuilder) parameters() {
 		p := jobspec.Parameter{Name: name.Text, Default: item.Str("default"), Description: item.Str("description"), Secrecy: secrecy[name.Text]}
 		switch {
 		case !jobspec.IsVariableName(p.Name):
-			b.fail(name.Pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
+			b.Fail(name.Pos, "parameters.name", Quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
 			continue
 		case known[p.Name]:
-			b.fail(name.Pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
+			b.Fail(name.Pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
 			continue
 		}
 		p.Values = append(p.Values, texts(item.Get("values").Elements())...)
 		if v := item.Get("pattern"); v.Is(tree.Scalar) {
 			var err error
 			if p.Pattern, err = jobspec.WholeMatch(v.Text); err != nil {
-				b.fail(v.Pos, "parameters.pattern", quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
+				b.Fail(v.Pos, "parameters.pattern", Quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
 		}
@@ -53,16 +53,16 @@ func (b *jobBuilder) parameters() {
 		if v := item.Get("default"); v != nil {
 			p.EmptyDefault = p.Default == ""
 			if err := p.Check(p.Default); err != nil {
-				b.fail(v.Pos, "parameters.default", "invalid default: "+err.Error(), "")
+				b.Fail(v.Pos, "parameters.default", "invalid default: "+err.Error(), "")
 			}
 			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
-				b.warn(v.Pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
+				b.Warn(v.Pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
 			}
 		} else {
 			b.noteInvalidEmptyValue(&p, name.Pos)
 		}
 		if slices.Contains(jobspec.AgentVariables, p.Name) {
-			b.note(name.Pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
+			b.Note(name.Pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
 				"rename the parameter")
 		}
 		b.job.Parameters = append(b.job.Parameters, p)
@@ -81,7 +81,7 @@ func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at tree.Pos) {
 	if err == nil || p.NeedsValue() || !b.startsByItself() {
 		return
 	}
-	b.note(at, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
+	b.Note(at, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
 		"set a default, or write schedule: manual")
 }
 
@@ -94,7 +94,7 @@ func (b *jobBuilder) startsByItself() bool {
 // rememberSource keeps the key "from" of a parameter for checkSources.
 func (b *jobBuilder) rememberSource(parameter string, n *tree.Node) {
 	if n.Blank() {
-		b.fail(n.Pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
+		b.Fail(n.Pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
 	}
 	if b.rawJob.sources == nil {
 		b.rawJob.sources = make(map[string]*tree.Node)
@@ -108,7 +108,7 @@ func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *tree.Node) {
 	j := b.job
 	isManual := !j.IsStep() && (j.Schedule == nil || j.Schedule.Manual() || j.ScheduleText == manualOnly)
 	if p.Required && p.From == "" && !isManual {
-		b.fail(n.Pos, "parameters.required", p.Name+" is required, but the job starts without a user who could set it",
+		b.Fail(n.Pos, "parameters.required", p.Name+" is required, but the job starts without a user who could set it",
 			"write schedule: manual, add from, or replace required by a default")
 	}
 }
@@ -119,8 +119,8 @@ func (c *chains) checkSources(r *rawJob) {
 	if _, isDetached := c.detached[r]; isDetached {
 		return
 	}
-	c.inJob = job.Name
-	defer func() { c.inJob = "" }()
+	c.InJob = job.Name
+	defer func() { c.InJob = "" }()
 	for i := range job.Parameters {
 		p := &job.Parameters[i]
 		if p.From == "" {
@@ -130,7 +130,7 @@ func (c *chains) checkSources(r *rawJob) {
 			p.From = task
 		}
 		if message, hint := c.sourceProblem(job, p); message != "" {
-			c.fail(r.sources[p.Name].Pos, "parameters.from", message, hint)
+			c.Fail(r.sources[p.Name].Pos, "parameters.from", message, hint)
 		}
 	}
 }
@@ -139,13 +139,13 @@ func (c *chains) sourceProblem(job *jobspec.Job, p *jobspec.Parameter) (message,
 	source := c.byName[p.From]
 	switch {
 	case source == nil:
-		return "unknown job " + quote(p.From), suggest(c.collector, p.From, c.byName, "")
+		return "unknown job " + Quote(p.From), suggest(c.collector, p.From, c.byName, "")
 	case !c.precedes(p.From, job):
-		return quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
+		return Quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
 	case source.job.Approval:
-		return quote(p.From) + " is an approval, and has no values", "name a job with a command"
+		return Quote(p.From) + " is an approval, and has no values", "name a job with a command"
 	case source.job.Container != "":
-		return quote(p.From) + " runs in a running container, and cannot pass values to later steps", "give that job an image instead, or pass the data in a volume"
+		return Quote(p.From) + " runs in a running container, and cannot pass values to later steps", "give that job an image instead, or pass the data in a volume"
 	case holdsSecret(p) || holdsSecret(source.job.Parameter(p.Name)):
 		return p.Name + " is a secret, and values from earlier jobs are stored and shown in clear text",
 			"pass the path of a file instead; if it is no secret, list the variable in environment with secret: false"

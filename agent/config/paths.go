@@ -35,14 +35,14 @@ func (l *loader) checkDataDir(top *tree.Node) {
 		key = "confined"
 	}
 	if n := top.Get("cluster").Get(key); n != nil && l.inMemory() {
-		l.warn(n.Pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
+		l.Warn(n.Pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
 			needsDataDirHint)
 	}
 	if l.cfg.DataDir == "" || l.sources.DataDir != "" {
 		return
 	}
 	if _, err := readfile.Dir(l.cfg.DataDir); errors.Is(err, syscall.ENOTDIR) {
-		l.warn(top.Get("dataDir").Pos, "dataDir", quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
+		l.Warn(top.Get("dataDir").Pos, "dataDir", Quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
 	}
 }
 
@@ -54,10 +54,10 @@ func (l *loader) checkLogFile(section *tree.Node) {
 	}
 	at := cmp.Or(section.Get("file"), section).Pos
 	if _, err := l.disk.stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
-		l.note(at, "logging.file", "the directory of the log file does not exist, so the agent does not start on this machine", "mkdir -p "+filepath.Dir(path))
+		l.Note(at, "logging.file", "the directory of the log file does not exist, so the agent does not start on this machine", "mkdir -p "+filepath.Dir(path))
 	}
 	if info, err := l.disk.stat(path); err == nil && info.IsDir() {
-		l.warn(at, "logging.file", "the log file is a directory, so the agent does not start", "add the name of a file")
+		l.Warn(at, "logging.file", "the log file is a directory, so the agent does not start", "add the name of a file")
 	}
 }
 
@@ -72,9 +72,9 @@ const (
 func (d *decoder) checkSocket(n *tree.Node, key, path string) {
 	if len(path) > maxSocketPath || len(filepath.Dir(path)) > maxSocketDir {
 		hint := fmt.Sprintf("use a path of at most %d bytes, with a directory part of at most %d bytes", maxSocketPath, maxSocketDir)
-		d.warn(n.Pos, key, "this path is too long for a socket", hint)
+		d.Warn(n.Pos, key, "this path is too long for a socket", hint)
 	}
 	if info, err := d.disk.stat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
-		d.warn(n.Pos, key, quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
+		d.Warn(n.Pos, key, Quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
 	}
 }

@@ -45,7 +45,7 @@ func (c *pathChecker) refused(n *tree.Node, key, effect string, err error) {
 	if n == nil || err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return
 	}
-	c.warn(n.Pos, key, effect+": "+err.Error(), "")
+	c.Warn(n.Pos, key, effect+": "+err.Error(), "")
 }
 
 func (c *pathChecker) checkAgent(top *tree.Node) {
@@ -100,8 +100,8 @@ func (w *Web) CheckSocketDirs() error {
 
 // checkJob checks one job. keys are its own and its defaults.
 func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
-	c.inJob = j.Name
-	defer func() { c.inJob = "" }()
+	c.InJob = j.Name
+	defer func() { c.InJob = "" }()
 	const noStart = "the job cannot start"
 
 	for _, v := range j.Environment {
@@ -109,7 +109,7 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
 			continue
 		}
 		_, err := c.variables.get(variableFile{v.FromFile, j.RunAs}, func(f variableFile) (string, error) { return j.ReadVariable(f.path) })
-		c.refused(keys.Get("environment"), "environment", noStart+" without the variable "+quote(v.Key), err)
+		c.refused(keys.Get("environment"), "environment", noStart+" without the variable "+Quote(v.Key), err)
 	}
 	for _, e := range keys.Entries {
 		if e.Key != "environment" {
@@ -134,7 +134,7 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
 func (c *pathChecker) checkDirectory(path string) error {
 	info, err := c.disk.stat(path)
 	if err == nil && !info.IsDir() {
-		return errors.New(quote(path) + " is not a directory")
+		return errors.New(Quote(path) + " is not a directory")
 	}
 	return err
 }
@@ -149,7 +149,7 @@ func (c *pathChecker) checkProgram(path string) error {
 		return err
 	}
 	if info.IsDir() || info.Mode()&0o111 == 0 {
-		return errors.New(quote(path) + " is not an executable file")
+		return errors.New(Quote(path) + " is not an executable file")
 	}
 	return nil
 }

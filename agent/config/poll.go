@@ -20,19 +20,19 @@ func (b *jobBuilder) poll() {
 	switch {
 	case p.Every <= 0 || p.For <= 0: // reported by the checker
 	case b.job.Approval:
-		b.fail(n.Pos, "poll", "an approval has no command to poll with", "remove poll")
+		b.Fail(n.Pos, "poll", "an approval has no command to poll with", "remove poll")
 	case b.job.Sensor:
-		b.fail(n.Pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
+		b.Fail(n.Pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
 	case ownRetry != nil && (b.job.DAG == "" || b.job.Retry.Maximum != 0): // Each task of a DAG gets this key.
 		key := "onFailure.retry"
 		if ownRetry.IsShort() {
 			key = tree.Spell(ownRetry, "retry")
 		}
-		b.fail(n.Pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
+		b.Fail(n.Pos, "poll", "poll and "+key+" are mutually exclusive", "remove "+key+", and list further exit codes in poll.codes")
 	case p.For < p.Every:
-		b.fail(n.Get("for").Pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
+		b.Fail(n.Get("for").Pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
 	case len(p.Codes) == 0:
-		b.fail(n.Get("codes").Pos, "poll.codes", "codes is an empty list", "list the exit codes that mean \"not yet\", or remove the key")
+		b.Fail(n.Get("codes").Pos, "poll.codes", "codes is an empty list", "list the exit codes that mean \"not yet\", or remove the key")
 	default:
 		b.job.Poll, b.job.Retry = p, p.Retry()
 	}
@@ -53,7 +53,7 @@ func (jr *jobReader) noteLongPoll(r *rawJob) {
 	if j.IsStep() {
 		effect = "whose round then has to wait for this step"
 	}
-	jr.add(r.own.Get("poll").Get("for").Pos, Diagnostic{
+	jr.Add(r.own.Get("poll").Get("for").Pos, Diagnostic{
 		Severity: Note, Job: j.Name, Key: "poll.for",
 		Message: "the polling can last until the next firing, " + effect,
 		Hint:    "make for shorter than " + timetext.FormatDuration(interval) + ", the shortest interval of the schedule",

@@ -18,7 +18,7 @@ func (r *fileReader) setProject(n *tree.Node) {
 		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")
 	case bundleOf(n.Src) == nil:
 	case r.project != nil && r.project.Text != n.Text:
-		r.fail(n.Pos, "project", "another project is named at "+fileLine(r.project.Pos), "all files in a directory must name the same project: remove one of the two settings")
+		r.Fail(n.Pos, "project", "another project is named at "+fileLine(r.project.Pos), "all files in a directory must name the same project: remove one of the two settings")
 	default:
 		r.project = n
 	}
@@ -45,7 +45,7 @@ func CheckProject(current string, next *Bundle) error {
 	}
 	shown := "none"
 	if named != "" {
-		shown = quote(named)
+		shown = Quote(named)
 	}
-	return fmt.Errorf("%w: the current project is %s, and these files name %s; to replace all jobs of the current project, use apply -replace-project", ErrProject, quote(current), shown)
+	return fmt.Errorf("%w: the current project is %s, and these files name %s; to replace all jobs of the current project, use apply -replace-project", ErrProject, Quote(current), shown)
 }

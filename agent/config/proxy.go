@@ -42,14 +42,14 @@ func readProxy(d *decoder, n *tree.Node) *Proxy {
 		switch {
 		case !header.Is(tree.Scalar):
 		case !httpguts.ValidHeaderFieldName(header.Text):
-			d.fail(header.Pos, "web.proxy."+key, quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
+			d.Fail(header.Pos, "web.proxy."+key, Quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
 		case strings.EqualFold(header.Text, "Authorization"):
-			d.fail(header.Pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
+			d.Fail(header.Pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
 		}
 	}
 	groups := n.Get("groups")
 	if groups.Is(tree.List) && len(groups.Items) == 0 {
-		d.fail(groups.Pos, "web.proxy.groups", "groups is an empty list, so no user can sign in", "add a group with its name and scope")
+		d.Fail(groups.Pos, "web.proxy.groups", "groups is an empty list, so no user can sign in", "add a group with its name and scope")
 	}
 	for i, item := range groups.Elements() {
 		if item.Kind == tree.Mapping {
@@ -65,9 +65,9 @@ func (p *Proxy) readGroup(d *decoder, n *tree.Node, key string) {
 	switch {
 	case !name.Is(tree.Scalar):
 	case name.Text == "" || name.Text != strings.TrimSpace(name.Text):
-		d.fail(name.Pos, key+".name", quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
+		d.Fail(name.Pos, key+".name", Quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
 	case strings.Contains(name.Text, p.GroupsSeparator):
-		d.fail(name.Pos, key+".name", "the group "+quote(name.Text)+" contains the separator "+quote(p.GroupsSeparator),
+		d.Fail(name.Pos, key+".name", "the group "+Quote(name.Text)+" contains the separator "+Quote(p.GroupsSeparator),
 			"write one entry for each group, or set another "+tree.Spell(n, "groupsSeparator"))
 	}
 	jobs := tokenJobs(d.collector, n.Get("jobs"), key+".jobs")

@@ -65,7 +65,7 @@ func describeKey(k *field, withShort bool) Key {
 func typeName(f *field) string {
 	switch {
 	case f.kind == enumKind:
-		return orList(f.enum)
+		return OrList(f.enum)
 	case f.pairs:
 		return "mapping, or list of mappings"
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:

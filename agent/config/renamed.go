@@ -20,15 +20,15 @@ func (jr *jobReader) checkRenames(raw []rawJob, byName map[string]*rawJob) {
 		}
 		n := r.own.Get("renamedFrom")
 		refuse := func(message, hint string) {
-			jr.add(n.Pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "renamedFrom", Message: message, Hint: hint})
+			jr.Add(n.Pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "renamedFrom", Message: message, Hint: hint})
 		}
 		switch other := byName[former]; {
 		case former == r.job.Name:
 			refuse(tree.Spell(n, "renamedFrom")+" is the job's present name", "write the name that the job had before, or remove the key")
 		case other != nil:
-			refuse("the job "+quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+tree.Spell(n, "renamedFrom"))
+			refuse("the job "+Quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+tree.Spell(n, "renamedFrom"))
 		case claimed[former] != nil:
-			refuse("a different job is already renamed from "+quote(former)+" at "+fileLine(claimed[former].Pos), "keep the key in only one of the jobs")
+			refuse("a different job is already renamed from "+Quote(former)+" at "+fileLine(claimed[former].Pos), "keep the key in only one of the jobs")
 		default:
 			claimed[former] = n
 		}

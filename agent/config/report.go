@@ -66,7 +66,7 @@ func receiver[T any](d *decoder, parent *tree.Node, schema *field, key string, c
 			if n.ShortValue {
 				written = f.name
 			}
-			d.fail(v.Pos, key+".url", written+" must begin with http:// or https:// and have a host", "")
+			d.Fail(v.Pos, key+".url", written+" must begin with http:// or https:// and have a host", "")
 		}
 	}
 	if check != nil {
@@ -90,7 +90,7 @@ func (d *decoder) template(key string, n *tree.Node) *string {
 	}
 	text, err := d.templates.get(n.Text, func(text string) (*string, error) { return &text, d.checkTemplate(text) })
 	if err != nil {
-		d.fail(n.Pos, key, tree.Spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
+		d.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
 	}
 	return text
 }
@@ -104,10 +104,10 @@ func (d *decoder) mail(parent *tree.Node, key string) *report.Mail {
 	m.To = strings.TrimSpace(m.To)
 	boolOf(n.Get("validate_certs"), &m.ValidateAlways)
 	if m.TLS && m.StartTLS {
-		d.warn(n.Pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
+		d.Warn(n.Pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
 	}
 	if (m.Username != "") != m.Password.IsSet() {
-		d.warn(n.Pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
+		d.Warn(n.Pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
 		return nil
@@ -115,7 +115,7 @@ func (d *decoder) mail(parent *tree.Node, key string) *report.Mail {
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left all addresses to the server.
 		if _, err := report.ParseAddresses(n.Get(part).Text); err != nil {
-			d.warn(n.Get(part).Pos, key+"."+part, err.Error()+": no mail is sent", "write addresses such as name@example.com, separated by commas")
+			d.Warn(n.Get(part).Pos, key+"."+part, err.Error()+": no mail is sent", "write addresses such as name@example.com, separated by commas")
 		}
 	}
 	return m
@@ -127,7 +127,7 @@ var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 func (d *decoder) sentry(key string, n *tree.Node, s *report.Sentry) {
 	s.OwnLevel = n.Get("level").Is(tree.Scalar)
 	if !slices.Contains(sentryLevels, s.Level) {
-		d.warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
+		d.Warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+Quote(s.Level), "the levels are "+OrList(sentryLevels))
 	}
 	for _, item := range n.Get("fingerprint").Elements() {
 		d.template(key+".fingerprint", item)
@@ -137,7 +137,7 @@ func (d *decoder) sentry(key string, n *tree.Node, s *report.Sentry) {
 	}
 	slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
 	if u, err := url.Parse(s.DSN.Value); s.DSN.Value != "" && (err != nil || u.Scheme == "" || u.Host == "") {
-		d.fail(n.Get("dsn").Pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
+		d.Fail(n.Get("dsn").Pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 	}
 }
 
@@ -170,19 +170,19 @@ func (d *decoder) shellReport(parent *tree.Node, key string) *report.Shell {
 
 func (d *decoder) webhook(key string, n *tree.Node, w *report.Webhook) {
 	if !validHeader(w.Method, w.ContentType) {
-		d.fail(n.Pos, key, "method or "+tree.Spell(n, "contentType")+" contains characters that HTTP does not allow", "")
+		d.Fail(n.Pos, key, "method or "+tree.Spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
 	w.Headers = d.headers(key+".headers", n.Get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
-		d.warn(n.Get("timeout").Pos, key+".timeout", "a timeout of "+quote(n.Get("timeout").Text)+" would never expire: using 10 seconds", "use a number above 0")
+		d.Warn(n.Get("timeout").Pos, key+".timeout", "a timeout of "+Quote(n.Get("timeout").Text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
 }
 
 func (d *decoder) ntfy(key string, n *tree.Node, t *report.Ntfy) {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
-		d.fail(n.Get("url").Pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
+		d.Fail(n.Get("url").Pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
 }
 
@@ -191,7 +191,7 @@ func (d *decoder) headers(key string, n *tree.Node) []Header {
 	var headers []Header
 	for _, e := range n.Members() {
 		if !validHeader(e.Key, e.Value.Text) {
-			d.failHidden(e.Pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
+			d.FailHidden(e.Pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
 		}
 		headers = append(headers, Header{Name: e.Key, Value: e.Value.Text})
 	}

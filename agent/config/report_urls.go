@@ -15,7 +15,7 @@ const maxURLs = 10
 func (d *decoder) urls(key string, n *tree.Node) (urls []Secret) {
 	items := n.Elements()
 	if len(items) > maxURLs {
-		d.fail(items[maxURLs].Pos, key, "a report can have at most "+strconv.Itoa(maxURLs)+" URLs", "remove some of them")
+		d.Fail(items[maxURLs].Pos, key, "a report can have at most "+strconv.Itoa(maxURLs)+" URLs", "remove some of them")
 		return nil
 	}
 	for _, item := range items {
@@ -54,5 +54,5 @@ func (d *decoder) checkURL(key string, at tree.Pos, source Secret) {
 	if isExternal && isApplied && !d.trial {
 		problem.Severity = Warning
 	}
-	d.add(at, problem)
+	d.Add(at, problem)
 }

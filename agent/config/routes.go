@@ -62,7 +62,7 @@ func (p *OnProblem) Receivers(route string) *report.Hooks {
 func readRoutes(d *decoder, n *tree.Node) (routes []Route) {
 	const key = "onProblem.routes"
 	if count := len(n.Elements()); count > maxRoutes {
-		d.fail(n.Pos, key, fmt.Sprintf("there are %d routes, but the limit is %d", count, maxRoutes), "combine routes that have the same receivers")
+		d.Fail(n.Pos, key, fmt.Sprintf("there are %d routes, but the limit is %d", count, maxRoutes), "combine routes that have the same receivers")
 		return nil
 	}
 	for i, item := range n.Elements() {
@@ -73,9 +73,9 @@ func readRoutes(d *decoder, n *tree.Node) (routes []Route) {
 		itemKey := fmt.Sprintf("%s[%d]", key, i)
 		switch {
 		case !routeName.MatchString(name.Text):
-			d.fail(name.Pos, itemKey+".name", quote(name.Text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
+			d.Fail(name.Pos, itemKey+".name", Quote(name.Text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
 		case slices.ContainsFunc(routes, func(r Route) bool { return r.Name == name.Text }):
-			d.fail(name.Pos, itemKey+".name", "duplicate route name "+quote(name.Text), "give each route its own name")
+			d.Fail(name.Pos, itemKey+".name", "duplicate route name "+Quote(name.Text), "give each route its own name")
 		}
 		routes = append(routes, readRoute(d, item, itemKey))
 	}
@@ -86,15 +86,15 @@ func readRoutes(d *decoder, n *tree.Node) (routes []Route) {
 func routeSelection(d *decoder, n *tree.Node, key string) Route {
 	jobs := n.Get("jobs")
 	if count := len(jobs.Elements()); jobs.Is(tree.List) && (count == 0 || count > maxRouteJobs) {
-		d.fail(jobs.Pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
+		d.Fail(jobs.Pos, key+".jobs", fmt.Sprintf("jobs has %d patterns", count), fmt.Sprintf("list 1 to %d patterns, such as db-*", maxRouteJobs))
 	}
 	for _, label := range n.Get("labels").Members() {
 		if label.Value.Blank() {
-			d.fail(label.Pos, key+".labels."+label.Key, "the label "+quote(label.Key)+" has no value", "write the value that the jobs have")
+			d.Fail(label.Pos, key+".labels."+label.Key, "the label "+Quote(label.Key)+" has no value", "write the value that the jobs have")
 		}
 	}
 	if jobs == nil && len(n.Get("labels").Members()) == 0 {
-		d.fail(n.Pos, key, "the route "+quote(n.Str("name"))+" selects no jobs", "set labels, jobs, or both")
+		d.Fail(n.Pos, key, "the route "+Quote(n.Str("name"))+" selects no jobs", "set labels, jobs, or both")
 	}
 	selection := jobset.Selection{Patterns: jobPatterns(d.collector, jobs, key+".jobs"), Labels: d.labels(n.Get("labels"), key+".labels")}
 	return Route{Name: n.Str("name"), Selection: selection}
@@ -104,7 +104,7 @@ func readRoute(d *decoder, n *tree.Node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.ErrorCount() == 0 { // after an error, the receiver may only be malformed
-		d.fail(n.Pos, key+".report", "the route "+quote(route.Name)+" has no receiver", addReceiverHint)
+		d.Fail(n.Pos, key+".report", "the route "+Quote(route.Name)+" has no receiver", addReceiverHint)
 	}
 	return route
 }

@@ -43,7 +43,7 @@ func (b *jobBuilder) schedule() {
 		return
 	}
 	if len(n.Items) == 0 || len(n.Items) > schedule.MaxUnion {
-		b.fail(n.Pos, "schedule", "the list has "+strconv.Itoa(len(n.Items))+" schedules", "write 1 to "+strconv.Itoa(schedule.MaxUnion))
+		b.Fail(n.Pos, "schedule", "the list has "+strconv.Itoa(len(n.Items))+" schedules", "write 1 to "+strconv.Itoa(schedule.MaxUnion))
 		return
 	}
 	parts, texts := make([]*schedule.Schedule, len(n.Items)), make([]string, len(n.Items))
@@ -54,7 +54,7 @@ func (b *jobBuilder) schedule() {
 	}
 	var err error
 	if b.job.Schedule, err = schedule.Union(parts...); err != nil {
-		b.fail(n.Pos, "schedule", err.Error(), "write fields such as \"*/5 * * * *\", or use a second job")
+		b.Fail(n.Pos, "schedule", err.Error(), "write fields such as \"*/5 * * * *\", or use a second job")
 	}
 	b.job.ScheduleText = strings.Join(slices.Compact(texts), schedule.Separator)
 }
@@ -78,7 +78,7 @@ func (b *jobBuilder) oneSchedule(n *tree.Node) (*schedule.Schedule, string) {
 		return nil, ""
 	}
 	for _, w := range s.Warnings() {
-		b.warn(n.Pos, "schedule", w, "")
+		b.Warn(n.Pos, "schedule", w, "")
 	}
 	b.checkReadings(n, s)
 	b.warnNeverFires(n, s)
@@ -101,21 +101,21 @@ func (b *jobBuilder) warnNeverFires(n *tree.Node, s *schedule.Schedule) {
 	lastText := last.In(loc).Format(time.DateTime)
 	switch {
 	case last.IsZero():
-		b.warn(n.Pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
+		b.Warn(n.Pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
 	case s.FiredOnce(b.host.now, loc):
-		b.note(n.Pos, "schedule", "no future firings: the only one was at "+lastText, "")
+		b.Note(n.Pos, "schedule", "no future firings: the only one was at "+lastText, "")
 	default:
-		b.warn(n.Pos, "schedule", "no future firings: the last one was at "+lastText, "")
+		b.Warn(n.Pos, "schedule", "no future firings: the last one was at "+lastText, "")
 	}
 }
 
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
 func (b *jobBuilder) scheduleNotes(n *tree.Node, fields []string) {
 	if n.Kind == tree.Scalar && len(fields) == 7 && fields[0] != "0" {
-		b.note(n.Pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
+		b.Note(n.Pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
 	}
 	if y := n.Get("year"); y != nil {
-		b.note(y.Pos, "schedule.year", "the year field takes effect; the Python program yacron2 1.2 ignored the year in schedules of this form", "")
+		b.Note(y.Pos, "schedule.year", "the year field takes effect; the Python program yacron2 1.2 ignored the year in schedules of this form", "")
 	}
 }
 
@@ -135,10 +135,10 @@ func (b *jobBuilder) scheduleLine(n *tree.Node) (string, bool) {
 			ok = false
 		case strings.TrimSpace(v.Text) == "":
 			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
-			b.fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
+			b.Fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
 			ok = false
 		case len(strings.Fields(v.Text)) > 1:
-			b.fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" must be a single field, not "+quote(v.Text),
+			b.Fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" must be a single field, not "+Quote(v.Text),
 				"separate several values with commas: "+strings.Join(strings.Fields(v.Text), ","))
 			ok = false
 		default:
@@ -156,20 +156,20 @@ func (b *jobBuilder) scheduleError(n *tree.Node, text string, se *schedule.Error
 	at, key := n.At(se.Offset), "schedule"
 	message := se.Reason
 	for _, field := range scheduleFields {
-		if n.Kind == tree.Mapping && plainWord(field) == plainWord(se.Field) {
+		if n.Kind == tree.Mapping && PlainWord(field) == PlainWord(se.Field) {
 			at, key = cmp.Or(n.Get(field), n).Pos, "schedule."+field
 		}
 	}
 	if se.Field != "" {
 		what := se.Field
 		if se.Value != "" && se.Value != text {
-			what += " " + quote(se.Value)
+			what += " " + Quote(se.Value)
 		}
 		message = what + ": " + message
 	}
 	hint := se.Hint
 	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.Kind == tree.Scalar {
-		hint = "remove the quotes inside the value: write " + quote(trimmed)
+		hint = "remove the quotes inside the value: write " + Quote(trimmed)
 	}
 	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {
 	case hashed && b.job.Name == "":
@@ -180,7 +180,7 @@ func (b *jobBuilder) scheduleError(n *tree.Node, text string, se *schedule.Error
 	if strings.Contains(text, ";") {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
 	}
-	b.fail(at, key, "the schedule "+quote(text)+" cannot be read: "+message, hint)
+	b.Fail(at, key, "the schedule "+Quote(text)+" cannot be read: "+message, hint)
 }
 
 // hashedItem is H, H(10-29) or H/15.

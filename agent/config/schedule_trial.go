@@ -42,7 +42,7 @@ func trialJob(out *collector, given []Given) *tree.Node {
 		e := tree.TextEntry(g.Key, tree.Pos{Src: src, Line: 1, Column: 1}, g.Text)
 		switch {
 		case job.Get(g.Key) != nil || fields.Get(g.Key) != nil:
-			out.fail(e.Pos, g.Key, g.Key+" is given twice", "keep one of them")
+			out.Fail(e.Pos, g.Key, g.Key+" is given twice", "keep one of them")
 		case slices.Contains(scheduleFields, g.Key):
 			fields.Pos = cmp.Or(fields.Pos, e.Pos)
 			fields.Set(e)
@@ -53,17 +53,17 @@ func trialJob(out *collector, given []Given) *tree.Node {
 			}
 			job.Set(e)
 		default:
-			hint := "valid keys: " + andList(trialKeys) + ", or instead of schedule " + andList(scheduleFields)
-			out.fail(tree.Pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
+			hint := "valid keys: " + AndList(trialKeys) + ", or instead of schedule " + AndList(scheduleFields)
+			out.Fail(tree.Pos{}, "", "unknown schedule key "+Quote(g.Key), DidYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
 	}
 	switch line := job.Get("schedule"); {
 	case line != nil && len(fields.Entries) > 0:
-		out.fail(fields.Pos, fields.Entries[0].Key, fields.Entries[0].Key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
+		out.Fail(fields.Pos, fields.Entries[0].Key, fields.Entries[0].Key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
 	case len(fields.Entries) > 0:
 		job.Set(tree.Entry{Key: "schedule", Pos: fields.Pos, Value: fields})
 	case line == nil && out.ErrorCount() == 0:
-		out.fail(tree.Pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
+		out.Fail(tree.Pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
 	}
 	return job
 }

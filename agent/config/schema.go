@@ -256,9 +256,9 @@ func (f *field) offered() []*field {
 
 // alias returns the field that other programs give this name, or nil.
 func (f *field) alias(name string) *field {
-	plain := plainWord(name)
+	plain := PlainWord(name)
 	for _, k := range f.offered() {
-		if slices.ContainsFunc(k.aliases, func(a string) bool { return plainWord(a) == plain }) {
+		if slices.ContainsFunc(k.aliases, func(a string) bool { return PlainWord(a) == plain }) {
 			return k
 		}
 	}
@@ -342,7 +342,7 @@ func (f *field) keyNames(d tree.Dialect) []string { return spelledAll(f.offered(
 func (f *field) noun() string {
 	switch f.kind {
 	case enumKind:
-		return orList(f.enum)
+		return OrList(f.enum)
 	case eitherKind:
 		return f.elem.noun() + " or " + f.other.noun()
 	}

@@ -81,7 +81,7 @@ func hasUnexpandedPath(name, value string) bool {
 func (b *jobBuilder) noteUnexpandedPath(items []*tree.Node) {
 	for _, item := range items {
 		if hasUnexpandedPath("PATH", textOr(writtenPath(item), "")) {
-			b.add(item.Pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the directories themselves", hidden: true})
+			b.Add(item.Pos, Diagnostic{Severity: Note, Key: "environment", Message: unexpandedPath, Hint: "write the directories themselves", HideLine: true})
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (t fileTotal) check() error {
 	switch {
 	case t.bytes > MaxBundleSize:
 		return limitError(fmt.Sprintf("the files add up to %s, and the limit is %s; the largest is %s with %s",
-			mebibytes(t.bytes), mebibytes(MaxBundleSize), quote(t.largest.name), mebibytes(t.largest.size)))
+			mebibytes(t.bytes), mebibytes(MaxBundleSize), Quote(t.largest.name), mebibytes(t.largest.size)))
 	case t.count > MaxBundleFiles:
 		return limitError(fmt.Sprintf("that makes %d files in all, and the limit is %d", t.count, MaxBundleFiles))
 	}

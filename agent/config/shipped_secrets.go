@@ -45,12 +45,12 @@ func (s *shipper) matchedSecrets(job *tree.Source, script, list *tree.Node) *fil
 		var secrets []string
 		for _, f := range files {
 			if !named[f.Name] && s.isSecret(f) {
-				secrets = append(secrets, quote(f.Name))
+				secrets = append(secrets, Quote(f.Name))
 			}
 		}
 		if len(secrets) > 0 {
 			return &fileProblem{at: pattern.Pos, key: "files",
-				message: quote(pattern.Text) + " matches a private key or an .env file: " + firstFew(secrets),
+				message: Quote(pattern.Text) + " matches a private key or an .env file: " + FirstFew(secrets),
 				hint:    "narrow the pattern, or name the file in files if it is meant to be deployed with the job"}
 		}
 	}

@@ -125,7 +125,7 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 			}
 			end = hidden.to
 		}
-		if line, caret := excerpt(src, 1+random.IntN(2), random.IntN(20), maskedLine); caret < -1 || !utf8.ValidString(line) {
+		if line, caret := Excerpt(src, 1+random.IntN(2), random.IntN(20), maskedLine); caret < -1 || !utf8.ValidString(line) {
 			t.Fatalf("%q has the excerpt %q, %d", src.Text, line, caret)
 		}
 	}

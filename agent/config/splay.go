@@ -18,7 +18,7 @@ func (b *jobBuilder) splay() {
 	refuse := func(message, hint string) {
 		j.Splay = 0
 		if n := b.own.Get("splay"); n != nil {
-			b.fail(n.Pos, "splay", message, hint)
+			b.Fail(n.Pos, "splay", message, hint)
 		}
 	}
 	switch {
@@ -28,10 +28,10 @@ func (b *jobBuilder) splay() {
 		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of these policies, or remove splay")
 	case j.Schedule == nil: // that was reported
 	case !j.Schedule.Timed():
-		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
+		refuse("splay delays scheduled starts, and "+Quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
 	case j.Splay > shortestInterval(j.Schedule): // Each delay is below Splay.
 		interval := timetext.FormatDuration(shortestInterval(j.Schedule))
-		b.fail(b.all.Get("splay").Pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
+		b.Fail(b.all.Get("splay").Pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
 			"set a shorter splay for this job")
 	}
 }

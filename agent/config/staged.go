@@ -59,9 +59,9 @@ func (l *loader) checkStagedIsRead() {
 	name := filepath.Base(path)
 	if isIncludeOnly(name) && isConfigName(name) { // Such a file must be installed before the file that includes it.
 		l.files.named(path)
-		l.note(tree.InFile(path), "", "no file includes this file yet, so only its syntax and its keys were checked", "")
+		l.Note(tree.InFile(path), "", "no file includes this file yet, so only its syntax and its keys were checked", "")
 		return
 	}
-	l.fail(tree.InFile(path), "", "the configuration would not read a file at this path",
+	l.Fail(tree.InFile(path), "", "the configuration would not read a file at this path",
 		"use a name that ends in .yaml, .yml, .hcl or .crontab, or pass the -config-dir that refers to the file")
 }

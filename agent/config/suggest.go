@@ -20,7 +20,7 @@ func suggest[V any](out *collector, word string, names map[string]V, fallback st
 		return fallback
 	}
 	out.compared += len(names)
-	return didYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
+	return DidYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
 }
 
 // keyPaths returns the paths of all keys of the schema that have this name, for a key that
@@ -38,9 +38,9 @@ func keyPaths(name string, d tree.Dialect) []string {
 // nearestKey is nearest for the keys of the schema, but accepts only a typing error, the first words of a key, or a key
 // with a unit. A user who follows a wrong hint gets a valid file that does something else.
 func nearestKey(word string, keys []string) string {
-	plain := plainWord(word)
-	return nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
-		p := plainWord(key)
+	plain := PlainWord(word)
+	return Nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		p := PlainWord(key)
 		return !isTypo(plain, p) && !strings.HasPrefix(tree.SnakeCase(key), tree.SnakeCase(word)+"_") && plain != p+"seconds"
 	}))
 }

@@ -22,7 +22,7 @@ func checkText(src *tree.Source) Diagnostics {
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
-			return syntaxDiagnostics(src.Position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
+			return OneError(src.Position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
 		}
 		i += size
 	}
@@ -31,10 +31,10 @@ func checkText(src *tree.Source) Diagnostics {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
-				return syntaxDiagnostics(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
+				return OneError(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
-			return syntaxDiagnostics(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")
+			return OneError(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	return nil
@@ -57,8 +57,8 @@ const scannedKeys = 20
 
 // fail records a syntax error, and returns a placeholder for the value.
 func (b *treeBuilder) fail(at tree.Pos, message, hint string) *tree.Node {
-	if len(b.problems) < maxDiagnostics {
-		b.problems = append(b.problems, syntaxError(at, message, hint))
+	if len(b.problems) < MaxDiagnostics {
+		b.problems = append(b.problems, ErrorAt(at, message, hint))
 	}
 	return &tree.Node{Pos: at, Bad: true}
 }

@@ -44,12 +44,12 @@ func (b *jobBuilder) zone() {
 		}
 		loc, err := b.host.zone(n.Text)
 		if err != nil {
-			b.fail(n.Pos, "timezone", "unknown time zone "+quote(n.Text), b.host.zoneHint(n.Text))
+			b.Fail(n.Pos, "timezone", "unknown time zone "+Quote(n.Text), b.host.zoneHint(n.Text))
 			return
 		}
 		j.Timezone, j.Location = n.Text, loc
 		if known, _ := b.host.knownZones.get(n.Text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
-			b.warn(n.Pos, "timezone", "this machine's time zone database does not contain "+n.Text+"; using the built-in copy",
+			b.Warn(n.Pos, "timezone", "this machine's time zone database does not contain "+n.Text+"; using the built-in copy",
 				"install tzdata, so that other programs can use the zone")
 		}
 		return
@@ -73,10 +73,10 @@ func (b *jobBuilder) zone() {
 	const hint = "set it explicitly, such as timezone: Europe/Berlin"
 	message := "cannot determine the name of the local time zone: " + err.Error()
 	if c := b.cfg.Cluster; c != nil && c.ElectLeader {
-		b.fail(n.Pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
+		b.Fail(n.Pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
 		return
 	}
-	b.warn(n.Pos, "utc", message, hint)
+	b.Warn(n.Pos, "utc", message, hint)
 }
 
 // localtimeFile has the zone that other programs use, unless the variable TZ is set.
@@ -98,7 +98,7 @@ func (b *jobBuilder) checkLocalZone(named *time.Location) {
 	if err != nil || agreeForAYear(named, copied, b.host.now) {
 		return
 	}
-	b.note(tree.InFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
+	b.Note(tree.InFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
 		"write the name of that zone into /etc/timezone, or make "+localtimeFile+" a link to its file in /usr/share/zoneinfo; then reload")
 }
 
@@ -125,8 +125,8 @@ func (h *hostCache) zoneHint(name string) string {
 		}
 	}
 	hint := "write an IANA name like Europe/Berlin"
-	if len(h.zoneHints) < maxDiagnostics {
-		hint, _ = h.zoneHints.get(name, func(string) (string, error) { return didYouMean(name, strings.Fields(zonesText), hint), nil })
+	if len(h.zoneHints) < MaxDiagnostics {
+		hint, _ = h.zoneHints.get(name, func(string) (string, error) { return DidYouMean(name, strings.Fields(zonesText), hint), nil })
 	}
 	return hint
 }
@@ -150,7 +150,7 @@ func (System) LocalZone() (string, error) {
 		}
 		name := afterZoneinfo(tz)
 		if _, err := loadZone(name); err != nil {
-			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not a time zone name")
+			return "", errors.New("the variable TZ is set to " + Quote(tz) + ", which is not a time zone name")
 		}
 		return name, nil
 	}

@@ -38,7 +38,7 @@ func (d *decoder) tlsFiles(block *tree.Node, key string, use TLSUse) TLSFiles {
 	}
 	if d.checkTLS != nil && block != nil {
 		for _, p := range d.checkTLS(use, files, d.host.now) {
-			d.warn(cmp.Or(block.Get(p.Key), block).Pos, key+"."+p.Key, p.Message, p.Hint)
+			d.Warn(cmp.Or(block.Get(p.Key), block).Pos, key+"."+p.Key, p.Message, p.Hint)
 		}
 	}
 	return files

@@ -34,7 +34,7 @@ func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
 	for i, item := range n.Get("hosts").Elements() {
 		name := strings.TrimPrefix(item.Text, "*.")
 		if item.Kind == tree.Scalar && item.Text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			d.fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
+			d.Fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", Quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 	}
 	w.readTokens(d, n)
@@ -45,10 +45,10 @@ func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
 			w.Anonymous = ScopeOperate
 		}
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
-			d.warn(a.Pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.Warn(a.Pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
-			d.warn(a.Pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.Warn(a.Pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+tree.Spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 	}
 	w.Metrics.read(d, n.Get("metrics"))
@@ -56,7 +56,7 @@ func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.Text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			d.warn(m.Pos, "web.socketMode", tree.Spell(m, "socketMode")+" "+quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
+			d.Warn(m.Pos, "web.socketMode", tree.Spell(m, "socketMode")+" "+Quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
 	w.ExternalURL = externalURL(d.collector, n.Get("externalUrl"))
@@ -89,7 +89,7 @@ func externalURL(out *collector, n *tree.Node) string {
 	default:
 		return strings.TrimRight(u.String(), "/")
 	}
-	out.fail(n.Pos, "web.externalUrl", tree.Spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
+	out.Fail(n.Pos, "web.externalUrl", tree.Spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
 	return ""
 }
 
@@ -105,11 +105,11 @@ func (w *Web) readListeners(d *decoder, n *tree.Node, root bool) {
 		key := "web.listen[" + strconv.Itoa(i) + "]"
 		parsed, problem := parseListener(item.Text)
 		if problem != "" {
-			d.warn(item.Pos, key, "listener "+quoteURL(item.Text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
+			d.Warn(item.Pos, key, "listener "+quoteURL(item.Text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
 			continue
 		}
 		if parsed.Scheme == "https" && n.Get("tls") == nil {
-			d.fail(item.Pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
+			d.Fail(item.Pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
 		if parsed.Scheme == "unix" {
 			d.checkSocket(item, key, parsed.Address)
@@ -119,10 +119,10 @@ func (w *Web) readListeners(d *decoder, n *tree.Node, root bool) {
 		case w.Closed():
 		case parsed.Scheme == "unix":
 			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
-				d.warn(n.Get("socketMode").Pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
+				d.Warn(n.Get("socketMode").Pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
 			}
 		case w.Anonymous == "" && !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
-			d.note(item.Pos, key, "there is no token, so this address refuses other machines", setToken+" or "+tree.Spell(n, "anonymousScopes"))
+			d.Note(item.Pos, key, "there is no token, so this address refuses other machines", setToken+" or "+tree.Spell(n, "anonymousScopes"))
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (w *Web) readTokens(d *decoder, n *tree.Node) {
 	}
 	tokens := n.Get("tokens")
 	if tokens.Is(tree.List) && len(tokens.Items) == 0 {
-		d.fail(tokens.Pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
+		d.Fail(tokens.Pos, "web.tokens", "tokens is an empty list", "add a token, or remove the key")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.Elements() {
@@ -171,18 +171,18 @@ func (w *Web) readTokens(d *decoder, n *tree.Node) {
 		t := Token{Name: item.Str("name"), Scope: Scope(item.Str("scope")), Secret: secretOf(item), Jobs: tokenJobs(d.collector, item.Get("jobs"), key+".jobs")}
 		switch {
 		case t.Name == "":
-			d.fail(item.Pos, key+".name", "a token needs a name", "")
+			d.Fail(item.Pos, key+".name", "a token needs a name", "")
 		case names[t.Name]:
-			d.fail(item.Get("name").Pos, key+".name", "duplicate token name "+quote(t.Name), "")
+			d.Fail(item.Get("name").Pos, key+".name", "duplicate token name "+Quote(t.Name), "")
 		}
 		names[t.Name] = true
 		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
-			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+tree.Spell(item, "fromFile")+" or "+tree.Spell(item, "fromEnvVar"))
+			d.Fail(item.Pos, key, "the token "+Quote(t.Name)+" has no secret", "set value, "+tree.Spell(item, "fromFile")+" or "+tree.Spell(item, "fromEnvVar"))
 		case 1:
-			tokenWarning(d, item, key, "the token "+quote(t.Name))
+			tokenWarning(d, item, key, "the token "+Quote(t.Name))
 		default:
-			d.fail(item.Pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
+			d.Fail(item.Pos, key, "the token "+Quote(t.Name)+" has more than one source: "+AndList(sources), "keep one of them")
 		}
 		w.Tokens = append(w.Tokens, t)
 	}
@@ -197,7 +197,7 @@ const maxTokenJobs = 1000
 // tokenJobs reads the job name patterns of a token.
 func tokenJobs(out *collector, n *tree.Node, key string) []string {
 	if n.Is(tree.List) && (len(n.Items) == 0 || len(n.Items) > maxTokenJobs) {
-		out.fail(n.Pos, key, "jobs has "+strconv.Itoa(len(n.Items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
+		out.Fail(n.Pos, key, "jobs has "+strconv.Itoa(len(n.Items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
 	}
 	return jobPatterns(out, n, key)
 }
@@ -206,7 +206,7 @@ func tokenJobs(out *collector, n *tree.Node, key string) []string {
 func jobPatterns(out *collector, n *tree.Node, key string) (patterns []string) {
 	for i, item := range n.Elements() {
 		if item.Kind == tree.Scalar && (item.Text == "" || strings.ContainsFunc(item.Text, unicode.IsControl)) {
-			out.fail(item.Pos, key+"["+strconv.Itoa(i)+"]", quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
+			out.Fail(item.Pos, key+"["+strconv.Itoa(i)+"]", Quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
 		}
 		patterns = append(patterns, item.Text)
 	}
@@ -216,7 +216,7 @@ func jobPatterns(out *collector, n *tree.Node, key string) (patterns []string) {
 // tokenWarning warns of a token that cannot be read, which keeps the API down.
 func tokenWarning(d *decoder, n *tree.Node, key, what string) {
 	if err := d.disk.resolve(n, key); err != nil {
-		d.warn(n.Pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
+		d.Warn(n.Pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
 	}
 }
 
@@ -236,13 +236,13 @@ func (m *Metrics) read(d *decoder, n *tree.Node) {
 			continue
 		}
 		if !(v > last) || math.IsInf(v, 0) {
-			d.fail(item.Pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
-				tree.Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.Text)+" is not", "")
+			d.Fail(item.Pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
+				tree.Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+Quote(item.Text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)
 	}
 	if len(buckets.Items) == 0 {
-		d.fail(buckets.Pos, "web.metrics.durationBuckets", tree.Spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
+		d.Fail(buckets.Pos, "web.metrics.durationBuckets", tree.Spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
 	}
 }

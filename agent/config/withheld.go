@@ -19,7 +19,7 @@ func (b *jobBuilder) withholdSecrets() {
 		}
 	}
 	for _, name := range b.missingVariables(b.withheldEnv) {
-		b.warn(b.commandValue().Pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
+		b.Warn(b.commandValue().Pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
 			jobspec.WithheldHint(name))
 	}
 }
@@ -30,7 +30,7 @@ func (b *jobBuilder) warnServiceVariables() {
 		return
 	}
 	for _, name := range b.missingVariables(b.serviceEnv) {
-		b.warn(b.commandValue().Pos, "command", "the job does not inherit "+name+", which belongs to the agent's systemd service",
+		b.Warn(b.commandValue().Pos, "command", "the job does not inherit "+name+", which belongs to the agent's systemd service",
 			"set "+name+" in environment")
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// quote returns text for a message: quoted, shortened, without control characters.
-func quote(text string) string {
+// Quote returns text for a message: quoted, shortened, without control characters.
+func Quote(text string) string {
 	const most = 60
 	if utf8.RuneCountInString(text) > most {
 		text = string([]rune(text)[:most]) + "…"
@@ -16,18 +16,18 @@ func quote(text string) string {
 	return strconv.Quote(text)
 }
 
-// firstFew lists the first few values for a message, and counts the others.
-func firstFew(values []string) string {
+// FirstFew lists the first few values for a message, and counts the others.
+func FirstFew(values []string) string {
 	const most = 5
 	if more := len(values) - most; more > 0 {
 		values = append(values[:most:most], strconv.Itoa(more)+" more")
 	}
-	return andList(values)
+	return AndList(values)
 }
 
-// plainKey reports whether text looks like a key, right or wrong. The equivalent regular
+// PlainKey reports whether text looks like a key, right or wrong. The equivalent regular
 // expression would take 1.4 MB of every agent's memory.
-func plainKey(text string) bool {
+func PlainKey(text string) bool {
 	for i, r := range text {
 		if r != '_' && !unicode.IsLetter(r) && (i == 0 || r != '.' && r != '-' && !unicode.IsNumber(r)) {
 			return false
@@ -36,11 +36,11 @@ func plainKey(text string) bool {
 	return text != "" && utf8.RuneCountInString(text) <= 64
 }
 
-// orList joins values to "a, b or c".
-func orList(values []string) string { return joined(values, " or ") }
+// OrList joins values to "a, b or c".
+func OrList(values []string) string { return joined(values, " or ") }
 
-// andList joins values to "a, b and c".
-func andList(values []string) string { return joined(values, " and ") }
+// AndList joins values to "a, b and c".
+func AndList(values []string) string { return joined(values, " and ") }
 
 func joined(values []string, last string) string {
 	n := len(values) - 1

@@ -44,7 +44,7 @@ func (l *loader) readRole(top *tree.Node) {
 		case election.TagsFit(more):
 			c.Tags = more
 		default: // An error would let a command on another node keep this agent from starting.
-			l.add(l.clusterAt, Diagnostic{
+			l.Add(l.clusterAt, Diagnostic{
 				Severity: Warning, Key: "cluster.tags", Ignored: true,
 				Message: "the tag " + tag + " of the member list is not in effect: the combined length of the node's tags exceeds the limit",
 				Hint:    "use fewer or shorter tags",

@@ -19,7 +19,7 @@ func (b *jobBuilder) workingDay() {
 	case !s.Timed():
 		b.noEffect(b.own, "", "on a job with the schedule "+s.String(), "remove it", "workingDay")
 	case !s.HasFields():
-		b.fail(n.Pos, "workingDay", tree.Spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
+		b.Fail(n.Pos, "workingDay", tree.Spell(n, "workingDay")+" cannot be combined with @every, which has no local time to keep",
 			`write fields such as "0 18 LW * *", or set the key only for other jobs`)
 	default:
 		b.job.Schedule = s.OnWorkingDays(schedule.Direction(n.Text))
@@ -46,7 +46,7 @@ func (b *jobBuilder) noteDroppedMonth(n *tree.Node) {
 		last, at = at, plain.Next(endOfDay, loc).In(loc)
 	}
 	if !dropped.IsZero() {
-		b.note(n.Pos, "except", "except removes the firing on "+dropped.Format(time.DateOnly)+", so the job does not run in that month",
+		b.Note(n.Pos, "except", "except removes the firing on "+dropped.Format(time.DateOnly)+", so the job does not run in that month",
 			"to move the firing instead, add "+assignment(n, "workingDay", "previous")+" or "+assignment(n, "workingDay", "next"))
 	}
 }

@@ -16,7 +16,7 @@ import (
 func (r *fileReader) refusesWritable(src *tree.Source) bool {
 	writable, ok := errors.AsType[writableError](r.checkWritable(src.Path))
 	if ok {
-		r.fail(tree.InFile(src.Name), "", writable.Error(), writable.hint())
+		r.Fail(tree.InFile(src.Name), "", writable.Error(), writable.hint())
 	}
 	return ok
 }
