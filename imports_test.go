@@ -78,6 +78,7 @@ var mayImport = map[string][]string{
 
 	// The parts of agent/config that do not know what a job is.
 	"agent/config/tree": {},
+	"agent/config/diag": {"agent/config/tree", "election", "internal/lists", "internal/readfile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -41,7 +42,7 @@ func (b *jobBuilder) account() {
 	if un != nil {
 		var err error
 		if as, err = b.host.lookupUser(b.job.User); err != nil {
-			b.disable(un, "user", "there is no user "+Quote(un.Text)+" on this machine", err)
+			b.disable(un, "user", "there is no user "+diag.Quote(un.Text)+" on this machine", err)
 			return
 		}
 		if as.GID == nil && gn == nil {
@@ -55,7 +56,7 @@ func (b *jobBuilder) account() {
 	if gn != nil {
 		gid, err := b.host.lookupGroup(b.job.Group)
 		if err != nil {
-			b.disable(gn, "group", "there is no group "+Quote(gn.Text)+" on this machine", err)
+			b.disable(gn, "group", "there is no group "+diag.Quote(gn.Text)+" on this machine", err)
 			return
 		}
 		as.GID = &gid
@@ -65,7 +66,7 @@ func (b *jobBuilder) account() {
 	case gn == nil && b.host.IsSelf(*as.UID):
 		as.UID, as.GID, as.Groups = nil, nil, nil // nothing to switch
 	case at.Src.Dialect == tree.Crontab:
-		b.disable(at, key, "only an agent that runs as root can run a job as "+Quote(at.Text), nil)
+		b.disable(at, key, "only an agent that runs as root can run a job as "+diag.Quote(at.Text), nil)
 		return
 	default:
 		b.Fail(at.Pos, key, key+" needs an agent that runs as root",
@@ -82,7 +83,7 @@ func (b *jobBuilder) account() {
 // the configuration again when the account or the file appears.
 func (b *jobBuilder) disable(n *tree.Node, key, reason string, cause error) {
 	if cause != nil && !errors.Is(cause, errNoEntry) {
-		reason = "the " + key + " " + Quote(n.Text) + " cannot be looked up: " + cause.Error()
+		reason = "the " + key + " " + diag.Quote(n.Text) + " cannot be looked up: " + cause.Error()
 	}
 	warning := Diagnostic{Severity: Warning, Key: key, Message: reason + ": the job is disabled", Ignored: b.job.Enabled}
 	if b.job.Enabled {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -30,10 +31,10 @@ func (b *jobBuilder) checkSixthField(n *tree.Node, s *schedule.Schedule) {
 	if len(resolved) != 6 || resolved[5] != "*" && resolved[5] != "*/1" {
 		return
 	}
-	hint := "to keep these times, write " + Quote(strings.Join(resolved[:5], " "))
+	hint := "to keep these times, write " + diag.Quote(strings.Join(resolved[:5], " "))
 	seven := strings.Join(strings.Fields(n.Text), " ") + " *"
 	if _, err := b.schedules.parse(ResolveHashed(seven, b.job.Name), b.job.DayMatch); err == nil {
-		hint += "; if the first field is meant as seconds, write " + Quote(seven)
+		hint += "; if the first field is meant as seconds, write " + diag.Quote(seven)
 	}
 	b.ambiguous(n, "schedule", "the sixth field is the year, so the first field is the minute and not the second", hint)
 }
@@ -53,8 +54,8 @@ func (b *jobBuilder) checkOmittedFields(n *tree.Node) {
 		}
 	}
 	if len(omitted) > 0 {
-		b.ambiguous(n, "schedule", "the schedule does not set the "+AndList(omitted)+", so it fires every "+omitted[0]+" while the other fields match",
-			"to keep that, add "+AndList(every)+"; to fire once, add "+AndList(once))
+		b.ambiguous(n, "schedule", "the schedule does not set the "+diag.AndList(omitted)+", so it fires every "+omitted[0]+" while the other fields match",
+			"to keep that, add "+diag.AndList(every)+"; to fire once, add "+diag.AndList(once))
 	}
 }
 
@@ -67,7 +68,7 @@ func assignment(n *tree.Node, key, value string) string {
 		return key + ": " + value
 	}
 	if hclWord().MatchString(value) {
-		value = Quote(value)
+		value = diag.Quote(value)
 	}
 	return tree.Spell(n, key) + " = " + value
 }

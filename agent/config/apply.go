@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -73,7 +74,7 @@ func (l *loader) apply(e *tree.Entry) *Apply {
 	l.disk.watch(a.Signers)
 	text, err := readfile.Regular(l.disk.locate(a.Signers), MaxSignersSize)
 	if err != nil {
-		l.Warn(n.Pos, "apply.signers", "cannot read "+Quote(n.Text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
+		l.Warn(n.Pos, "apply.signers", "cannot read "+diag.Quote(n.Text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
@@ -112,11 +113,11 @@ func signers(out *collector, name string, text []byte) (keys []Signer) {
 		key, comment, options, _, err := ssh.ParseAuthorizedKey(line)
 		switch {
 		case err != nil:
-			out.Fail(at, "apply.signers", "this line is not an SSH public key", HintInvisible(string(line), hint))
+			out.Fail(at, "apply.signers", "this line is not an SSH public key", diag.HintInvisible(string(line), hint))
 		case len(options) > 0:
-			out.Fail(at, "apply.signers", "options and principals before the key are not supported", HintInvisible(string(line), hint))
+			out.Fail(at, "apply.signers", "options and principals before the key are not supported", diag.HintInvisible(string(line), hint))
 		case !slices.Contains(signerTypes, key.Type()):
-			out.Fail(at, "apply.signers", "keys of the type "+Quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
+			out.Fail(at, "apply.signers", "keys of the type "+diag.Quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
 		default:
 			keys = append(keys, Signer{key, comment})
 		}

@@ -1,6 +1,9 @@
 package config
 
-import "github.com/yacron2/yacron2/agent/config/tree"
+import (
+	"github.com/yacron2/yacron2/agent/config/diag"
+	"github.com/yacron2/yacron2/agent/config/tree"
+)
 
 // A host's own job may use a limit of the applied files, or follow one of their jobs. Without an applied version, such
 // a reference disables the job instead of being an error: only a running agent can fetch that version, and the host's
@@ -23,7 +26,7 @@ func (jr *jobReader) awaitVersion(r *rawJob, at tree.Pos, key, unknown string) {
 
 // detach disables a step whose chain lacks the job named missing, and makes it a job of its own without firings.
 func (c *chains) detach(r *rawJob, missing string) {
-	c.awaitVersion(r, r.own.Get("after").Pos, "after", "its chain refers to the unknown job "+Quote(missing))
+	c.awaitVersion(r, r.own.Get("after").Pos, "after", "its chain refers to the unknown job "+diag.Quote(missing))
 	c.detached[r] = missing
 	r.job.After = nil
 	r.job.ScheduleText = "manual"

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
@@ -157,7 +158,7 @@ func (b *Bundle) shown(name string) string {
 func within(out *collector, n *tree.Node, key string) string {
 	name, err := nameOf(n.Src, n)
 	if err != nil {
-		out.Fail(n.Pos, key, key+": "+Quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
+		out.Fail(n.Pos, key, key+": "+diag.Quote(sensitive.WithoutLogin(n.Text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
 	}
 	return name
@@ -170,7 +171,7 @@ func (r *fileReader) belongsToHost(f *file, e tree.Entry) bool {
 	}
 	r.Add(e.Pos, Diagnostic{Severity: Error, Key: e.Key,
 		Message: f.src.Spell(e.Key) + " belongs to the host, and cannot be applied",
-		Hint:    "move it to the configuration of each node; applied files may contain only " + AndList(bundleKeys)})
+		Hint:    "move it to the configuration of each node; applied files may contain only " + diag.AndList(bundleKeys)})
 	return true
 }
 
@@ -197,7 +198,7 @@ func (b *jobBuilder) checkSecretFile(n *tree.Node) bool {
 	b.checkedSecrets[n] = true // defaults are shared by many jobs
 	if file := n.Str("fromFile"); file != "" {
 		if _, err := (Secret{FromFile: file}).ResolveForReport(); err != nil {
-			b.Fail(n.Get("fromFile").Pos, "fromFile", "cannot read the secret file "+Quote(file)+": "+reason(err), "create it on each node that may run the job")
+			b.Fail(n.Get("fromFile").Pos, "fromFile", "cannot read the secret file "+diag.Quote(file)+": "+reason(err), "create it on each node that may run the job")
 		}
 	}
 	return true

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -33,7 +34,7 @@ func (b *Bundle) noteLeftOut(out *collector) {
 		if hasJobs && !packed[string(text)] {
 			out.Add(tree.InFile(b.shown(name)), Diagnostic{Severity: Note, Key: "include", Ignored: true,
 				Message: "the jobs of this file are not applied, because no file includes it",
-				Hint:    "add include: [" + Quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
+				Hint:    "add include: [" + diag.Quote(name) + "] to a file at the top of the directory, or a pattern such as teams/*/*.yaml"})
 		}
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/internal/shelltext"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -28,7 +29,7 @@ func (b *jobBuilder) refuseUnshippedProgram() {
 		besideJob, _ := nameOf(b.own.Src, withText(command, program))
 		if bundleOf(b.own.Src).hasOnDisk(besideJob) || bundleOf(b.own.Src).hasOnDisk(path.Clean(program)) {
 			name := path.Clean(program)
-			b.Fail(command.Pos, "command", Quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
+			b.Fail(command.Pos, "command", diag.Quote(program)+" is in the applied directory, but the nodes would look for it in the agent's working directory",
 				"to deploy it with the job, write script: "+name+", or list it in files and start $"+jobfiles.Variable+"/"+name)
 		}
 	}

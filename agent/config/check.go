@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
@@ -145,7 +146,7 @@ func (c checker) mismatch(n *tree.Node, f *field) {
 	}
 	got := describeOrNothing(n)
 	if n.Kind == tree.Scalar && !n.Blank() && f.showsValue() {
-		got = Quote(n.Text)
+		got = diag.Quote(n.Text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
 	c.out.Add(n.Pos, d)
@@ -176,17 +177,17 @@ func (c checker) mismatchHint(n *tree.Node, f *field) string {
 	case n.Blank() && inYAML && f.kind == listKind:
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
 	case f.name == "backend":
-		return DidYouMean(n.Text, f.enum, migrationHints["cluster."+n.Text])
+		return diag.DidYouMean(n.Text, f.enum, migrationHints["cluster."+n.Text])
 	case f.pairs && inYAML:
 		return "write each variable as NAME: TEXT"
 	case f.kind == enumKind:
-		return cmp.Or(foreignValueHint(f, n.Text), DidYouMean(n.Text, f.enum, ""))
+		return cmp.Or(foreignValueHint(f, n.Text), diag.DidYouMean(n.Text, f.enum, ""))
 	case f == reportKeys:
 		return "for a URL, write notify in place of report"
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
-		return "write " + f.keys[0].spelled(c.src.Dialect) + ": " + Quote(n.Text)
+		return "write " + f.keys[0].spelled(c.src.Dialect) + ": " + diag.Quote(n.Text)
 	case f.kind == mapKind && len(f.keys) <= 8:
-		return "valid keys: " + AndList(f.keyNames(c.src.Dialect))
+		return "valid keys: " + diag.AndList(f.keyNames(c.src.Dialect))
 	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
 		return "write a list in brackets, such as [a, b], and quote entries that contain a comma"
 	case f.kind == durationKind && !f.whole:
@@ -209,7 +210,7 @@ func (c checker) freeMap(n *tree.Node, f *field) bool {
 			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
 			} else {
-				d.Message = c.name(f) + ": the value of " + Quote(e.Key) + " must be " + cmp.Or(f.elem, freeValue).noun()
+				d.Message = c.name(f) + ": the value of " + diag.Quote(e.Key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
 			c.out.Add(e.Value.Pos, d)
 			ok = false
@@ -242,12 +243,12 @@ func (c checker) mapping(n *tree.Node, f *field) bool {
 		if f == jobKeys {
 			what = "this job"
 		}
-		c.fail(n.Pos, what+" is missing the "+plural(missing, "key ", "keys ")+AndList(missing), "")
+		c.fail(n.Pos, what+" is missing the "+plural(missing, "key ", "keys ")+diag.AndList(missing), "")
 		ok = false
 	}
 	if f.kind == secretKind {
 		if sources, last := secretSources(n); len(sources) > 1 {
-			c.fail(last, c.name(f)+" has more than one source: "+AndList(sources), "keep one of them")
+			c.fail(last, c.name(f)+" has more than one source: "+diag.AndList(sources), "keep one of them")
 			ok = false
 		}
 	}
@@ -284,7 +285,7 @@ func (c checker) unknown(e tree.Entry, f *field) {
 	case foreign != "":
 		hint = foreign
 	case f == overrideKeys && isJobKey:
-		hint = "an override can set only " + AndList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
+		hint = "an override can set only " + diag.AndList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && fileKeys.key("defaults").writtenKey(e.Key) != nil:
@@ -309,8 +310,8 @@ func (c checker) unknown(e tree.Entry, f *field) {
 	} else if len(c.path) > 0 {
 		where = " in " + c.name(f)
 	}
-	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + Quote(e.Key) + where, Hint: hint}
-	if !PlainKey(e.Key) || takesSecret && (!guided || e.Value.Blank()) {
+	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + diag.Quote(e.Key) + where, Hint: hint}
+	if !diag.PlainKey(e.Key) || takesSecret && (!guided || e.Value.Blank()) {
 		// The key is probably a misplaced value, which may be a secret.
 		problem.Key, problem.Message = pathString(c.path), "invalid key"+where
 	}

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 )
@@ -161,12 +162,12 @@ func (r *clusterReader) advertised() {
 		err = errors.New("other nodes cannot connect to a wildcard address")
 	}
 	if err != nil {
-		r.Fail(s.Get("advertise").Pos, "cluster.advertise", "advertise "+Quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
+		r.Fail(s.Get("advertise").Pos, "cluster.advertise", "advertise "+diag.Quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
 	}
 	if n := s.Get("listen"); n == nil {
 		g.Listen = "*:" + strconv.Itoa(port)
 	} else if _, _, err := splitHostPort(g.Listen); err != nil {
-		r.Fail(n.Pos, "cluster.listen", "listen "+Quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
+		r.Fail(n.Pos, "cluster.listen", "listen "+diag.Quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
 	}
 }
 
@@ -180,7 +181,7 @@ func (r *clusterReader) tags() {
 	for _, item := range n.Elements() {
 		switch {
 		case !election.ValidTag(item.Text):
-			r.Fail(item.Pos, "cluster.tags", Quote(item.Text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
+			r.Fail(item.Pos, "cluster.tags", diag.Quote(item.Text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
 		case seen[item.Text]:
 			r.Fail(item.Pos, "cluster.tags", "duplicate tag "+item.Text, "remove one of them")
 		}

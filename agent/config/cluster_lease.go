@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -26,11 +27,11 @@ func (r *clusterReader) kubernetes(b *tree.Node) {
 	r.c.Kubernetes = k
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.Get("leaseName"); n != nil && (len(n.Text) > 253 || !leaseName().MatchString(n.Text)) {
-		r.Fail(n.Pos, "cluster.kubernetes.leaseName", tree.Spell(n, "leaseName")+" "+Quote(n.Text)+" is not a valid name for a Lease",
+		r.Fail(n.Pos, "cluster.kubernetes.leaseName", tree.Spell(n, "leaseName")+" "+diag.Quote(n.Text)+" is not a valid name for a Lease",
 			"use at most 253 lower-case letters, digits, dashes and dots; each part between dots must begin and end with a letter or digit")
 	}
 	if n := b.Get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.Text) > 63 || !leaseNamespace().MatchString(n.Text)) {
-		r.Fail(n.Pos, "cluster.kubernetes.leaseNamespace", tree.Spell(n, "leaseNamespace")+" "+Quote(n.Text)+" is not a valid name for a namespace",
+		r.Fail(n.Pos, "cluster.kubernetes.leaseNamespace", tree.Spell(n, "leaseNamespace")+" "+diag.Quote(n.Text)+" is not a valid name for a namespace",
 			"use at most 63 lower-case letters, digits and dashes, and begin and end with a letter or digit")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
@@ -39,7 +40,7 @@ func (r *clusterReader) kubernetes(b *tree.Node) {
 	}
 	r.leaseTimes(k, b)
 	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
-		r.Note(b.Get("kubeconfig").Pos, "cluster.kubernetes.kubeconfig", "the file "+Quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
+		r.Note(b.Get("kubeconfig").Pos, "cluster.kubernetes.kubeconfig", "the file "+diag.Quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
 			"the file must exist on the agent's machine; a relative path is resolved from the agent's working directory")
 	}
 	r.disk.warnIfWritable(k.Kubeconfig)
@@ -146,11 +147,11 @@ func (r *clusterReader) consul(b *tree.Node) {
 	switch n := b.Get("key"); {
 	case n == nil:
 	case strings.HasPrefix(o.Key, "/"):
-		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" must not begin with /", "")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+diag.Quote(o.Key)+" must not begin with /", "")
 	case path.Clean("/"+o.Key) == "/":
-		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+diag.Quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
 	case strings.ContainsFunc(o.Key, func(r rune) bool { return !unicode.IsPrint(r) }):
-		r.Fail(n.Pos, "cluster.consul.key", "key "+Quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
+		r.Fail(n.Pos, "cluster.consul.key", "key "+diag.Quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
 	}
 	r.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
 	token := r.storeSecret(b.Get("token"), "cluster.consul.token")

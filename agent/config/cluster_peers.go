@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -79,7 +80,7 @@ func (r *clusterReader) peers() {
 		var err error
 		p.listen = listen.Text
 		if p.listenHost, p.listenPort, err = splitHostPort(listen.Text); err != nil {
-			r.Fail(listen.Pos, "cluster.listen", "listen "+Quote(listen.Text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
+			r.Fail(listen.Pos, "cluster.listen", "listen "+diag.Quote(listen.Text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
 			valid = false
 		}
 	}
@@ -94,7 +95,7 @@ func (r *clusterReader) peers() {
 		}
 		host, port, err := splitHostPort(n.Text)
 		if err != nil {
-			r.Fail(n.Pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+Quote(n.Text)+": "+err.Error(), "e.g. node-b.example.com:8443")
+			r.Fail(n.Pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+diag.Quote(n.Text)+": "+err.Error(), "e.g. node-b.example.com:8443")
 			valid = false
 		} else if p.add(n.Text, host, port) && p.looksLikeSelf(host, port) {
 			alike = append(alike, n.Text)
@@ -107,7 +108,7 @@ func (r *clusterReader) peers() {
 	size := len(p.hosts) + 1 // with this node
 	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
 	if len(p.self) > 0 {
-		r.Note(peers.Pos, "cluster.peers", AndList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
+		r.Note(peers.Pos, "cluster.peers", diag.AndList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
 	elect := tree.Spell(s, "electLeader")
 	switch {
@@ -120,7 +121,7 @@ func (r *clusterReader) peers() {
 		r.Warn(peers.Pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
-		r.Warn(peers.Pos, "cluster.peers", AndList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
+		r.Warn(peers.Pos, "cluster.peers", diag.AndList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
 	}
 	if size > 1 && s.Get("electLeader") == nil && r.ErrorCount() == 0 {
 		r.Note(peers.Pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",

@@ -1,10 +1,13 @@
 package config
 
-import "github.com/yacron2/yacron2/agent/config/tree"
+import (
+	"github.com/yacron2/yacron2/agent/config/diag"
+	"github.com/yacron2/yacron2/agent/config/tree"
+)
 
 // collector is the Collector of one load, with the limits and findings that concern the load as a whole.
 type collector struct {
-	Collector
+	diag.Collector
 	ambiguous int // the errors that are about ambiguities
 
 	// newSetting is the first setting that olderRelease cannot load. It is "" unless olderRelease is set.
@@ -14,7 +17,7 @@ type collector struct {
 	compared int  // names that suggest has compared
 }
 
-func newCollector() *collector { return &collector{Collector: *NewCollector()} }
+func newCollector() *collector { return &collector{Collector: *diag.NewCollector()} }
 
 // noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
 func (c *collector) noEffect(parent *tree.Node, path, when, hint string, keys ...string) {
@@ -27,7 +30,7 @@ func (c *collector) noEffect(parent *tree.Node, path, when, hint string, keys ..
 
 // must reports that a value violates the constraint described by be.
 func (c *collector) must(n *tree.Node, key, be string) {
-	c.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+Quote(n.Text), "")
+	c.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+diag.Quote(n.Text), "")
 }
 
 // exceeded rejects the configuration for its size. What follows is not read.
@@ -41,5 +44,5 @@ func (c *collector) exceeded(src *tree.Source, message string) {
 // result returns the diagnostics with their masked lines. Those of the cluster section stay in the order of its rules,
 // general ones first.
 func (c *collector) result(cluster tree.Pos) Diagnostics {
-	return c.Result(maskedLine, Section{Key: "cluster", At: cluster})
+	return c.Result(maskedLine, diag.Section{Key: "cluster", At: cluster})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -65,7 +66,7 @@ type crontabReader struct {
 	crontabScope
 	assigned []tree.Entry // variables that are not in the scope yet
 	entries  []crontabEntry
-	problems Diagnostics
+	problems diag.Diagnostics
 
 	firstInUTC tree.Pos // the first entry that needs a CRON_TZ
 }
@@ -100,7 +101,7 @@ type crontabEntry struct {
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit. The only error is
 // ErrTooManyEntries.
-func readEntries(src *tree.Source, options Options) ([]crontabEntry, Diagnostics, error) {
+func readEntries(src *tree.Source, options Options) ([]crontabEntry, diag.Diagnostics, error) {
 	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
 		src.Text = blankComments(tree.UnixLines(src.Text))
@@ -138,7 +139,7 @@ func readEntries(src *tree.Source, options Options) ([]crontabEntry, Diagnostics
 			r.settings, r.assigned = tree.MappingOf(tree.Pos{}, tree.LastEntries(r.settings.Members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.Entries); inherited > crontabMaxInherited && kind != configCrontab {
-			return nil, OneError(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
+			return nil, diag.OneError(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them"), nil
 		}
 		r.entry(text, at)
 	}
@@ -181,7 +182,7 @@ func withVariables(pairs *tree.Node, assigned []tree.Entry) *tree.Node {
 }
 
 func (r *crontabReader) fail(at tree.Pos, message, hint string) {
-	r.problems = append(r.problems, ErrorAt(at, message, hint))
+	r.problems = append(r.problems, diag.ErrorAt(at, message, hint))
 }
 
 // noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
@@ -189,7 +190,7 @@ func (r *crontabReader) noCommand(at tree.Pos, hint string) {
 	if r.Kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
-		r.Out.Add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
+		r.Out.Add(at, diag.Diagnostic{Severity: diag.Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
 	}
 }
 
@@ -214,7 +215,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt tree.Pos) {
 	}
 	if local := value == "" && r.cronie(); name == "CRON_TZ" && r.zoned() && !local {
 		if !r.Machine.IsZone(value) {
-			r.fail(valueAt, "CRON_TZ: unknown time zone "+Quote(value), r.Machine.ZoneHint(value))
+			r.fail(valueAt, "CRON_TZ: unknown time zone "+diag.Quote(value), r.Machine.ZoneHint(value))
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -106,7 +107,7 @@ func (r *crontabReader) adviseCommand(e *crontabEntry) {
 			"remove it")
 	}
 	if word, _ := cutWord(e.command); r.Kind == userCrontab && isTimeField(word) {
-		r.Out.Warn(e.commandAt, "command", "cron has five time fields: "+Quote(word)+" is run as the first word of the command",
+		r.Out.Warn(e.commandAt, "command", "cron has five time fields: "+diag.Quote(word)+" is run as the first word of the command",
 			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -68,11 +69,11 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 		}
 		fields[i], changed = listValues(v.set), true
 		if v.why != "" {
-			meaning := "means " + Quote(fields[i])
+			meaning := "means " + diag.Quote(fields[i])
 			if v.set == 0 {
 				meaning = "matches nothing"
 			}
-			r.Out.Warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+Quote(text)+" "+meaning+": "+v.why, v.hint)
+			r.Out.Warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+diag.Quote(text)+" "+meaning+": "+v.why, v.hint)
 		}
 	}
 	if !changed {
@@ -140,7 +141,7 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 			if r.Kind == configCrontab || r.cronie() || unfinished {
 				return v, false
 			}
-			v.differs("Debian's cron ignores "+Quote(rest), "remove that part, or write the job in a YAML or HCL file")
+			v.differs("Debian's cron ignores "+diag.Quote(rest), "remove that part, or write the job in a YAML or HCL file")
 		}
 	}
 	if i == cronWeekday && v.set&(1<<7) != 0 {

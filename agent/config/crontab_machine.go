@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -65,7 +66,7 @@ func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
 		return
 	}
 	if !filepath.IsAbs(n.Text) {
-		m.Fail(n.Pos, key, "crontab paths must be absolute, not "+Quote(n.Text), "")
+		m.Fail(n.Pos, key, "crontab paths must be absolute, not "+diag.Quote(n.Text), "")
 		return
 	}
 	root := filepath.Clean(n.Text)
@@ -124,10 +125,10 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		switch {
 		case as.UID != nil:
 		case errors.Is(err, ErrNoAnswer):
-			m.ignore(path, "this crontab is not used: the account "+Quote(account)+" cannot be looked up: "+err.Error(), "")
+			m.ignore(path, "this crontab is not used: the account "+diag.Quote(account)+" cannot be looked up: "+err.Error(), "")
 			return
 		default:
-			m.Warn(tree.InFile(path), "", "this crontab is not used: there is no account "+Quote(account)+" on this machine", "remove the file, or create the account")
+			m.Warn(tree.InFile(path), "", "this crontab is not used: there is no account "+diag.Quote(account)+" on this machine", "remove the file, or create the account")
 			return
 		}
 		owner = as.UID

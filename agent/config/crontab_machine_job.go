@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -27,7 +28,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	user := cmp.Or(e.user, &tree.Node{Pos: e.commandAt, Text: owner})
 	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
-		m.Fail(user.Pos, "user", "there is no account "+Quote(user.Text)+" on this machine", "")
+		m.Fail(user.Pos, "user", "there is no account "+diag.Quote(user.Text)+" on this machine", "")
 		return rawJob{}
 	}
 	vars := m.variables(e, as)

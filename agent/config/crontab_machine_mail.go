@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -41,7 +42,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunA
 			if to != vars.Str("MAILTO") {
 				shown = vars.Str("MAILTO") // the value of a variable may be secret
 			}
-			jr.Warn(cmp.Or(e.variables.Get("MAILTO"), e.node).Pos, "", "MAILTO contains "+Quote(shown)+", which is not an address: the output of this crontab is not mailed",
+			jr.Warn(cmp.Or(e.variables.Get("MAILTO"), e.node).Pos, "", "MAILTO contains "+diag.Quote(shown)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}
@@ -50,7 +51,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunA
 	if from := strings.TrimSpace(jr.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
 		mail.From = from
 	} else if from != "" {
-		jr.Warn(cmp.Or(e.variables.Get("MAILFROM"), e.node).Pos, "", "MAILFROM is "+Quote(vars.Str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
+		jr.Warn(cmp.Or(e.variables.Get("MAILFROM"), e.node).Pos, "", "MAILFROM is "+diag.Quote(vars.Str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
 	}
 	return &report.Hooks{CronMail: mail}
 }

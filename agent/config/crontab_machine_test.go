@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -159,7 +160,7 @@ func TestErrorInACrontabOfCronie(t *testing.T) {
 func TestManyErrorsInACrontabOfCronie(t *testing.T) {
 	host := berlinRoot
 	host.debian = false
-	text := strings.Repeat("61 * * * * alice x\n", MaxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
+	text := strings.Repeat("61 * * * * alice x\n", diag.MaxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
 	dir := directoryWith(t, map[string]string{"crontab": text, "cron.d/a": "", "users/alice": ""})
 	if cfg, _ := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || cfg.Jobs[0].Name != "crontab:good" {
 		t.Errorf("%d jobs", len(cfg.Jobs))

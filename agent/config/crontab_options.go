@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -9,7 +10,7 @@ import (
 type Options struct {
 	Kind    crontabKind
 	Machine Machine
-	Out     *Collector // gets the warnings and notes
+	Out     *diag.Collector // gets the warnings and notes
 
 	// MaxEntries limits the number of entries, including the invalid ones.
 	MaxEntries int

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -101,7 +102,7 @@ func (m *machineCrontabs) mergeIntoMatches(byName map[string]*tree.Node, pattern
 	}
 	if !matched {
 		hint := suggest(m.collector, pattern.Text, byName, "entries are named FILE:PROGRAM; yacron2 config show lists them")
-		m.Note(pattern.Pos, "crontabs.overrides.jobs", Quote(pattern.Text)+" does not match any entry in the machine's crontabs", hint)
+		m.Note(pattern.Pos, "crontabs.overrides.jobs", diag.Quote(pattern.Text)+" does not match any entry in the machine's crontabs", hint)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -30,7 +31,7 @@ func (testMachine) ZoneName() string              { return "UTC" }
 func crontabText(t *testing.T, kind crontabKind, host testMachine, text string) string {
 	t.Helper()
 	jobs, problems, err := readEntries(&tree.Source{Name: "c", Path: "/c", Text: []byte(text), Dialect: tree.Crontab}, Options{
-		Kind: kind, Machine: host, Out: NewCollector(), MaxEntries: 100, ParseSchedule: schedule.Parse,
+		Kind: kind, Machine: host, Out: diag.NewCollector(), MaxEntries: 100, ParseSchedule: schedule.Parse,
 		JobName: func(line int) string { return fmt.Sprint("c:", line) },
 	})
 	require.NoError(t, err, "reading the crontab")

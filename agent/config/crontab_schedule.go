@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -43,14 +44,14 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		if slices.Contains(crontabNicknames, schedule) {
 			return schedule, rest, true
 		}
-		hint := "the nicknames are " + OrList(crontabNicknames)
-		if near := Nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
+		hint := "the nicknames are " + diag.OrList(crontabNicknames)
+		if near := diag.Nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
 			hint = "did you mean " + near + "?"
 		}
 		if schedule == "@every" {
 			hint = "@every is only supported in YAML and HCL files: move the job there, or use five time fields"
 		}
-		r.fail(at, "unknown nickname "+Quote(schedule), hint)
+		r.fail(at, "unknown nickname "+diag.Quote(schedule), hint)
 		return "", "", false
 	}
 	rest = text
@@ -64,7 +65,7 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		fields++
 	}
 	if fields < 5 {
-		p := ErrorAt(at, "expected five time fields, found "+strconv.Itoa(fields), "")
+		p := diag.ErrorAt(at, "expected five time fields, found "+strconv.Itoa(fields), "")
 		if fields == 0 {
 			p.Hint = "a variable is NAME=value, without export"
 			p.HideLine = variableAt(text) == len(text) // perhaps a variable in an unknown form

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -53,14 +54,14 @@ func (r *crontabReader) detectUsers() {
 		if found[aUser] == 0 {
 			e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first == maybeUser })]
 			word, _ := cutWord(e.command)
-			r.Out.Note(e.commandAt, "user", Quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
+			r.Out.Note(e.commandAt, "user", diag.Quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
 				"if it is a program, write its absolute path")
 		}
 		r.takeUsers(aProgram)
 	case found[aUser] == 0: // some entries certainly have no user column, so assume that none has
 		for _, e := range r.entries {
 			if word, _ := cutWord(e.command); e.first == maybeUser {
-				r.Out.Note(e.commandAt, "command", Quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
+				r.Out.Note(e.commandAt, "command", diag.Quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}
@@ -83,7 +84,7 @@ func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
 		return
 	}
 	const hint = "for the account, write the job in a YAML or HCL file with the key user; for the program, write its absolute path"
-	message := Quote(word) + " is both an account and a program: it is run as the program, under the agent's account"
+	message := diag.Quote(word) + " is both an account and a program: it is run as the program, under the agent's account"
 	next, _ := cutWord(rest)
 	commandFollows := next == "cd" || next == "[" || next == "[["
 	switch {
@@ -151,7 +152,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		case !userName().MatchString(word) && !(r.Kind == systemCrontab && r.Machine.IsLogin(word)):
 			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
-			r.noCommand(e.commandAt, Quote(word)+" is read as the account: write five time fields, the account and the command")
+			r.noCommand(e.commandAt, diag.Quote(word)+" is read as the account: write five time fields, the account and the command")
 		default:
 			e.user = &tree.Node{Pos: e.commandAt, Text: word}
 			e.commandAt = e.commandAt.Moved(len(e.command) - len(rest))

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
@@ -158,7 +159,7 @@ func targets(to reflect.Type, from *field) map[string]int {
 	}
 	indexes := map[string]int{}
 	for _, k := range from.keys {
-		name := cmp.Or(k.target, PlainWord(k.name))
+		name := cmp.Or(k.target, diag.PlainWord(k.name))
 		if f, ok := to.FieldByNameFunc(func(s string) bool { return strings.EqualFold(s, name) }); ok {
 			indexes[k.name] = f.Index[0]
 		}

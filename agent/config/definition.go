@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/internal/timetext"
@@ -274,7 +275,7 @@ func (d *Definition) overridesImplied(path string) bool {
 func (d *Definition) add(key, text string, hidden bool) {
 	s := Setting{Key: key, Text: text}
 	if hidden {
-		s.Text = Masked
+		s.Text = diag.Masked
 	} else {
 		s.Text = sensitive.WithoutLogin(text)
 	}

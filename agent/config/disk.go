@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -76,7 +77,7 @@ func (d *disk) warnIfPublic(at *tree.Node, key, path string, missing bool) {
 		d.warnIfMissing(at, key, path)
 	}
 	if info, err := d.stat(path); err == nil && readableByAll(info) {
-		d.out.Warn(at.Pos, key, "all users on this machine can read "+Quote(path), "chmod o-rwx "+path)
+		d.out.Warn(at.Pos, key, "all users on this machine can read "+diag.Quote(path), "chmod o-rwx "+path)
 	}
 	d.warnIfWritable(path)
 }
@@ -94,7 +95,7 @@ func (d *disk) warnIfMissing(at *tree.Node, key, path string) {
 	if errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(path) {
 		hint = "the path is relative to the working directory of the agent"
 	}
-	d.out.Warn(at.Pos, key, "the file "+Quote(path)+" cannot be read now: "+reason(err), hint)
+	d.out.Warn(at.Pos, key, "the file "+diag.Quote(path)+" cannot be read now: "+reason(err), hint)
 }
 
 // warnIfWritable warns if another account can change one of these files. Empty paths are ignored.

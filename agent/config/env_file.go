@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -20,7 +21,7 @@ func (b *jobBuilder) envFile(n *tree.Node) envFile {
 		return envFile{}
 	}
 	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
-		b.Fail(n.Pos, "env_file", "env_file "+Quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
+		b.Fail(n.Pos, "env_file", "env_file "+diag.Quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
 		return envFile{}
 	}
 	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
@@ -145,4 +146,4 @@ func (b *jobBuilder) noteForeignSyntax(n *tree.Node, f envFile) {
 }
 
 // linesText lists the first few line numbers.
-func linesText(lines []string) string { return plural(lines, "line ", "lines ") + FirstFew(lines) }
+func linesText(lines []string) string { return plural(lines, "line ", "lines ") + diag.FirstFew(lines) }

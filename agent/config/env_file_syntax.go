@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -127,7 +128,7 @@ func (f *envFile) add(line int, entry string) error {
 
 // missingEquals returns the error for a line without =, with its probable cause.
 func (f *envFile) missingEquals(line int, text string) error {
-	if name := FirstInvisible(text); name != "" {
+	if name := diag.FirstInvisible(text); name != "" {
 		return fmt.Errorf("line %d has no =, and contains %s", line, name)
 	}
 	if n := len(f.quoted); n > 0 {
@@ -171,7 +172,7 @@ func (f *envFile) value(line int, name, text string) (value string) {
 }
 
 func (f *envFile) noteInvisible(line int, text string) {
-	if name := FirstInvisible(text); name != "" && f.invisible == "" {
+	if name := diag.FirstInvisible(text); name != "" && f.invisible == "" {
 		f.invisible = "line " + strconv.Itoa(line) + " contains " + name
 	}
 }

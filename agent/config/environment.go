@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -121,7 +122,7 @@ func (b *jobBuilder) copyVariable(v *jobspec.EnvVar, name, fallback *tree.Node) 
 		v.Value = fallback.Text
 	case !b.disk.portable:
 		v.MissingSource = cmp.Or(name.Text, `""`)
-		b.Warn(name.Pos, "environment", "the agent has no variable "+Quote(name.Text)+", so the job cannot start",
-			"set it in the agent's environment, or give "+Quote(v.Key)+" a default")
+		b.Warn(name.Pos, "environment", "the agent has no variable "+diag.Quote(name.Text)+", so the job cannot start",
+			"set it in the agent's environment, or give "+diag.Quote(v.Key)+" a default")
 	}
 }

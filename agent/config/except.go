@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -177,7 +178,7 @@ func (x *exceptions) file(n *tree.Node, path string) exceptFile {
 func (x *exceptions) addFile(set *schedule.DateSet, n *tree.Node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
-		return &fileProblem{n.Pos, "except", "cannot read the except file " + Quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
+		return &fileProblem{n.Pos, "except", "cannot read the except file " + diag.Quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
 	at := tree.InFile(path) // without its text: the path may lead to a secret by mistake
@@ -191,9 +192,9 @@ func (x *exceptions) addFile(set *schedule.DateSet, n *tree.Node, path string, r
 		return &fileProblem{at, "except", "except: " + bad.Reason, bad.Hint}
 	}
 	if last := set.Last(); last.IsZero() {
-		x.Warn(n.Pos, "except", "the except file "+Quote(n.Text)+" has no dates", "")
+		x.Warn(n.Pos, "except", "the except file "+diag.Quote(n.Text)+" has no dates", "")
 	} else if last.Year() < x.year {
-		x.Warn(n.Pos, "except", "the last date in the except file "+Quote(n.Text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
+		x.Warn(n.Pos, "except", "the last date in the except file "+diag.Quote(n.Text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
 	}
 	return nil
 }

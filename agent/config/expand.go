@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -45,7 +46,7 @@ func (r *fileReader) expandedText(n *tree.Node, f *field) string {
 		value, set := os.LookupEnv(name)
 		switch {
 		case !set:
-			r.Warn(n.Pos, f.name, "the variable "+Quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
+			r.Warn(n.Pos, f.name, "the variable "+diag.Quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
 		case r.expansion+len(value) > maxExpansion:
 			r.Fail(n.Pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter variables")
 		default:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -95,7 +96,7 @@ func derivedDefaults(j *jobspec.Job) map[string]string {
 func (x *explainer) add(path string, n *tree.Node, text string, hidden bool) {
 	v := Value{Key: path, Text: sensitive.WithoutLogin(text), Hidden: hidden}
 	if hidden {
-		v.Text = Masked
+		v.Text = diag.Masked
 	}
 	if n != nil && n.Src != nil {
 		v.Origin = Origin{n.Src.Name, int(n.Line)}

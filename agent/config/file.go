@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -389,7 +390,7 @@ func noteKeptDefaults(out *collector, paths, layers []*tree.Node) {
 			}
 		})
 		if len(kept) > 0 {
-			out.Note(paths[i].Pos, "include", "jobs in this file inherit "+AndList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
+			out.Note(paths[i].Pos, "include", "jobs in this file inherit "+diag.AndList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -109,7 +110,7 @@ func (x *expander) readFamily(job rawJob) *family {
 	case !v.Value.Is(tree.List) || v.Value.Bad:
 		return nil // The checker reports the error.
 	case !jobspec.IsVariableName(v.Key):
-		return refuse(v.Pos, Quote(v.Key)+" is not a valid variable name", "use letters, digits and _")
+		return refuse(v.Pos, diag.Quote(v.Key)+" is not a valid variable name", "use letters, digits and _")
 	case slices.Contains(jobspec.AgentVariables, v.Key):
 		return refuse(v.Pos, "the agent sets "+v.Key+" itself", "rename the variable")
 	case setsVariable(job, v.Key):
@@ -123,9 +124,9 @@ func (x *expander) readFamily(job rawJob) *family {
 		case value.Kind != tree.Scalar || value.Bad:
 			return nil // The checker reports the error.
 		case !forEachValue().MatchString(value.Text):
-			return refuse(value.Pos, Quote(value.Text)+" cannot be part of a job's name", "use only the characters A-Z a-z 0-9 . _ -")
+			return refuse(value.Pos, diag.Quote(value.Text)+" cannot be part of a job's name", "use only the characters A-Z a-z 0-9 . _ -")
 		case seen[value.Text]:
-			return refuse(value.Pos, Quote(value.Text)+" is listed twice", "remove one of them")
+			return refuse(value.Pos, diag.Quote(value.Text)+" is listed twice", "remove one of them")
 		}
 		seen[value.Text] = true
 	}
@@ -153,10 +154,10 @@ func (x *expander) checkReferences(job rawJob) {
 		case job.family.sharesVariable(f):
 			x.checkSameValues(n, "after", job.family, f)
 		case len(f.sorted) > maxJoinedValues:
-			x.Fail(n.Pos, "after", fmt.Sprintf("%s has %d values, and a step can wait for at most %d", Quote(f.name), len(f.sorted), maxJoinedValues),
+			x.Fail(n.Pos, "after", fmt.Sprintf("%s has %d values, and a step can wait for at most %d", diag.Quote(f.name), len(f.sorted), maxJoinedValues),
 				"give this job the same "+tree.Spell(n, "forEach")+", or its own schedule")
 		case x.hasHashedSchedule(f):
-			x.Fail(n.Pos, "after", "the jobs of "+Quote(f.name)+" cannot form one chain, because H gives each of them a different schedule",
+			x.Fail(n.Pos, "after", "the jobs of "+diag.Quote(f.name)+" cannot form one chain, because H gives each of them a different schedule",
 				"replace H by a number, and limit the concurrent runs with uses")
 		}
 	}
@@ -166,7 +167,7 @@ func (x *expander) checkReferences(job rawJob) {
 		case job.family.sharesVariable(f):
 			x.checkSameValues(n, "parameters.from", job.family, f)
 		default:
-			x.Fail(n.Pos, "parameters.from", Quote(f.name)+" defines several jobs, but a value must come from a single job",
+			x.Fail(n.Pos, "parameters.from", diag.Quote(f.name)+" defines several jobs, but a value must come from a single job",
 				"name one of these jobs, such as "+memberName(f.name, f.sorted[0])+", or give this job the same "+tree.Spell(n, "forEach"))
 		}
 	}
@@ -179,8 +180,8 @@ func parametersOf(job rawJob) *tree.Node {
 
 func (x *expander) checkSameValues(n *tree.Node, key string, own, other *family) {
 	if !slices.Equal(own.sorted, other.sorted) {
-		x.Fail(n.Pos, key, "this job and "+Quote(other.name)+" have different values of "+own.variable.Key,
-			"list the same values as at "+fileLine(other.variable.Pos)+", or rename the variable to wait for all jobs of "+Quote(other.name))
+		x.Fail(n.Pos, key, "this job and "+diag.Quote(other.name)+" have different values of "+own.variable.Key,
+			"list the same values as at "+fileLine(other.variable.Pos)+", or rename the variable to wait for all jobs of "+diag.Quote(other.name))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -87,7 +88,7 @@ const queueHint = "to let a firing wait for the previous run, define a limit of 
 
 // foreignValueHint returns the hint for an invalid value of an enumeration, or "".
 func foreignValueHint(f *field, value string) string {
-	return overlapHints[f.name+"."+PlainWord(value)]
+	return overlapHints[f.name+"."+diag.PlainWord(value)]
 }
 
 // camelCase matches the keys in a hint that HCL spells differently.
@@ -95,7 +96,7 @@ var camelCase = lazyregexp.New(`\b[a-z]+(?:[A-Z][a-z]+)+\b`)
 
 // foreignKeyHint returns the hint for a key in a job or in defaults, or "".
 func foreignKeyHint(key string, src *tree.Source) string {
-	plain := PlainWord(key)
+	plain := diag.PlainWord(key)
 	for _, row := range foreignKeys {
 		if slices.ContainsFunc(strings.Fields(row.keys), func(k string) bool { return strings.EqualFold(k, plain) }) {
 			return camelCase().ReplaceAllStringFunc(row.hint, src.Spell)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -25,14 +26,14 @@ const maxHCLSize = 8 << 20
 // messages must not quote.
 //
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
-func parseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (*tree.Node, Diagnostics) {
+func parseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (*tree.Node, diag.Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
 	src.Text = bytes.ReplaceAll(tree.UnixLines(src.Text), []byte("\r\n"), []byte("\n"))
 	if len(src.Text) > maxHCLSize {
-		return nil, OneError(tree.Pos{Src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
+		return nil, diag.OneError(tree.Pos{Src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.Text); i != nil {
-		return nil, OneError(src.Position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
+		return nil, diag.OneError(src.Position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
 	ends, ps := splitHCL(src, schema, hclPartSize)
 	if ps == nil {
@@ -115,7 +116,7 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 				c.fail(c.pos(t.Range), "the marker of this heredoc is followed by a space", "end the line right after the marker")
 				return // the lines of the heredoc would be further errors
 			}
-			c.fail(c.pos(t.Range), Quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
+			c.fail(c.pos(t.Range), diag.Quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
 			i = endOfLine(tokens, i)
 		}
 	}
@@ -141,7 +142,7 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 			open--
 		}
 	}
-	if len(c.problems) >= MaxDiagnostics {
+	if len(c.problems) >= diag.MaxDiagnostics {
 		return end
 	}
 	at := c.pos(first.Range)
@@ -150,7 +151,7 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 	if c.hides(first.Range.Start.Byte, first.Range.Start.Byte+len(text)) || len(text) > 60 {
 		text = body + "…}"
 	}
-	c.fail(at, Quote(text)+" is a template in HCL, and templates are not supported",
+	c.fail(at, diag.Quote(text)+" is a template in HCL, and templates are not supported",
 		"for the literal text write "+body[:1]+text+", with "+body[:1]+" doubled")
 	return end
 }
@@ -171,7 +172,7 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 		if m := firstSetAt().FindStringSubmatch(d.Detail); m != nil {
 			line = "at line " + m[1]
 		}
-		c.fail(at, "the key "+Quote(c.textOf(*d.Subject))+" is already defined "+line, "keep one of the two")
+		c.fail(at, "the key "+diag.Quote(c.textOf(*d.Subject))+" is already defined "+line, "keep one of the two")
 		return
 	}
 	detail, hint, _ := strings.Cut(d.Detail, ". ")
@@ -223,7 +224,7 @@ func (c *hclConverter) fill(out *tree.Node, body *hclsyntax.Body, f *HCLKey) {
 // add appends a key, or reports it as a duplicate.
 func (c *hclConverter) add(out *tree.Node, key string, at tree.Pos, value *tree.Node) {
 	if first := c.find(out, key); first != nil {
-		c.fail(at, "the key "+Quote(key)+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
+		c.fail(at, "the key "+diag.Quote(key)+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
 		return
 	}
 	c.append(out, tree.Entry{Key: key, Pos: at, Value: value})
@@ -237,7 +238,7 @@ func (c *hclConverter) attribute(name string, at tree.Pos, expr hclsyntax.Expres
 	}
 	k := f.spelledKey(name, tree.HCL)
 	if camel := f.spelledKey(name, tree.YAML); k == nil && camel != nil {
-		return name, c.fail(at, "the key "+Quote(name)+" is written "+camel.HCLName+" in HCL", "")
+		return name, c.fail(at, "the key "+diag.Quote(name)+" is written "+camel.HCLName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
 	switch {
@@ -320,12 +321,12 @@ func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt tree.
 		if known.Block != "" {
 			hint = "write one block for each: " + known.Block + " \"...\" { ... }"
 		}
-		c.fail(labelAt, Quote(name)+" is not a block type", hint)
+		c.fail(labelAt, diag.Quote(name)+" is not a block type", hint)
 		return
 	}
 	hint := ""
 	if len(f.Offered) > 0 {
-		hint = DidYouMean(name, f.Offered, "valid blocks: "+AndList(f.Offered))
+		hint = diag.DidYouMean(name, f.Offered, "valid blocks: "+diag.AndList(f.Offered))
 	}
 	c.fail(c.pos(b.TypeRange), "unknown block "+c.shown(b.TypeRange), hint)
 }
@@ -333,9 +334,9 @@ func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *HCLKey, labelAt tree.
 // shown returns a text of the file for a message, masked if it may belong to a secret.
 func (c *hclConverter) shown(r hcl.Range) string {
 	if c.hides(r.Start.Byte, r.End.Byte) {
-		return Quote(Masked)
+		return diag.Quote(diag.Masked)
 	}
-	return Quote(c.textOf(r))
+	return diag.Quote(c.textOf(r))
 }
 
 // value converts an expression to a node for a key.
@@ -433,7 +434,7 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at tree.Pos) *tree.
 	var value *tree.Node
 	switch {
 	case key == "":
-		key, value = "value", c.fail(name, "unknown function "+Quote(e.Name), "the functions are env and file")
+		key, value = "value", c.fail(name, "unknown function "+diag.Quote(e.Name), "the functions are env and file")
 	case len(e.Args) != 1 || e.ExpandFinal:
 		value = c.fail(name, e.Name+" takes one string argument", "write "+e.Name+`("...")`)
 	default:

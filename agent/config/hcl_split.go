@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -30,12 +31,12 @@ type hclSplitter struct {
 	tokens  int  // of the current statement; estimated
 	inLong  bool // the statement sets a key that has HCLKey.Long
 	stop    int  // if not 0, the file is invalid before this offset, and the rest is not examined
-	problem Diagnostics
+	problem diag.Diagnostics
 }
 
 // splitHCL returns the offsets at which the parts end, or the first limit that the file exceeds. A
 // part ends with the first statement that brings it to partSize bytes.
-func splitHCL(src *tree.Source, schema *HCLKey, partSize int) (ends []int, _ Diagnostics) {
+func splitHCL(src *tree.Source, schema *HCLKey, partSize int) (ends []int, _ diag.Diagnostics) {
 	s := hclSplitter{src: src, schema: schema}
 	for start := 0; s.at < len(src.Text) && s.stop == 0 && s.problem == nil; {
 		if s.token(); s.depth == 0 && src.Text[s.at-1] == '\n' && s.stop == 0 {
@@ -52,7 +53,7 @@ func splitHCL(src *tree.Source, schema *HCLKey, partSize int) (ends []int, _ Dia
 
 func (s *hclSplitter) exceeded(at int, hint, format string, limit int) {
 	if s.problem == nil {
-		s.problem = OneError(s.src.Position(at), fmt.Sprintf(format, limit), hint)
+		s.problem = diag.OneError(s.src.Position(at), fmt.Sprintf(format, limit), hint)
 	}
 }
 
@@ -83,7 +84,7 @@ func (s *hclSplitter) token() {
 		}
 	case c == '[', c == '{', c == '(':
 		if s.depth++; s.depth > maxDepth {
-			s.problem = OneError(s.src.Position(start), tooDeep, "")
+			s.problem = diag.OneError(s.src.Position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
 		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inLong && s.src.Text[start-1] != '{' {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -51,12 +52,12 @@ func (r *fileReader) includeMatches(pattern *tree.Node) (files []*file) {
 	}
 	matches, err := r.expand(pattern, isIncludeOnly)
 	if err != nil {
-		r.Fail(pattern.Pos, "include", Quote(pattern.Text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
+		r.Fail(pattern.Pos, "include", diag.Quote(pattern.Text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
 		return nil
 	}
 	matches = slices.DeleteFunc(matches, func(file string) bool { return !isConfigName(path.Base(file)) })
 	if len(matches) == 0 {
-		r.Note(pattern.Pos, "include", "no file matches "+Quote(pattern.Text), "the pattern is relative to this file's directory")
+		r.Note(pattern.Pos, "include", "no file matches "+diag.Quote(pattern.Text), "the pattern is relative to this file's directory")
 	}
 	for _, match := range matches {
 		p := &tree.Node{Pos: pattern.Pos, Text: match}

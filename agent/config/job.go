@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -111,7 +112,7 @@ func (b *jobBuilder) name(key string, n *tree.Node) {
 	case utf8.RuneCountInString(n.Text) > maxNameLength:
 		b.Fail(n.Pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.Text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
 	case strings.ContainsFunc(n.Text, election.Misleads):
-		b.Fail(n.Pos, key, "the name "+Quote(n.Text)+" contains control characters", "remove them")
+		b.Fail(n.Pos, key, "the name "+diag.Quote(n.Text)+" contains control characters", "remove them")
 	}
 }
 
@@ -229,8 +230,8 @@ func (b *jobBuilder) partialRetry(n *tree.Node) {
 func (d *decoder) commandOf(n *tree.Node, key string) (line string, argv []string) {
 	for _, item := range n.OneOrMany() {
 		d.noNUL(item, key)
-		if name := FirstInvisible(item.Text); name != "" {
-			d.Note(item.Pos, key, "the command contains "+name+", which does not separate words", InvisibleHint)
+		if name := diag.FirstInvisible(item.Text); name != "" {
+			d.Note(item.Pos, key, "the command contains "+name+", which does not separate words", diag.InvisibleHint)
 		}
 	}
 	if n.Kind == tree.Scalar {
@@ -277,7 +278,7 @@ func (b *jobBuilder) streamPrefix(n *tree.Node) {
 				return
 			}
 			if name := text[i+1 : i+end]; name != "job_name" && name != "stream_name" {
-				b.Fail(n.At(i), "streamPrefix", "unknown placeholder "+Quote(text[i:i+end+1])+" in "+tree.Spell(n, "streamPrefix"), hint)
+				b.Fail(n.At(i), "streamPrefix", "unknown placeholder "+diag.Quote(text[i:i+end+1])+" in "+tree.Spell(n, "streamPrefix"), hint)
 				return
 			}
 			i += end

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -22,7 +23,7 @@ func (b *jobBuilder) noteBackground() {
 	if len(settings) == 0 || run.UsesCmd(b.job.Shell) || !endsInBackground().MatchString(b.job.Command.Line) {
 		return
 	}
-	b.Note(b.own.Get("command").Pos, "command", "the command ends in &, so the run does not wait for it: "+AndList(settings)+plural(settings, " does", " do")+" not apply to the background process",
+	b.Note(b.own.Get("command").Pos, "command", "the command ends in &, so the run does not wait for it: "+diag.AndList(settings)+plural(settings, " does", " do")+" not apply to the background process",
 		"remove the &")
 }
 

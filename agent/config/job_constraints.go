@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -20,11 +21,11 @@ func (b *jobBuilder) nodes() {
 		switch name := strings.TrimPrefix(item.Text, "!"); {
 		case item.Bad || item.Kind != tree.Scalar:
 		case name == "":
-			b.Fail(item.Pos, "nodes", Quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
+			b.Fail(item.Pos, "nodes", diag.Quote(item.Text)+" is not a node name or tag", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
-			b.Fail(item.Pos, "nodes", Quote(item.Text)+" contains control characters", "remove them")
+			b.Fail(item.Pos, "nodes", diag.Quote(item.Text)+" contains control characters", "remove them")
 		case seen[name]:
-			b.Fail(item.Pos, "nodes", Quote(name)+" is listed twice", "remove one of them")
+			b.Fail(item.Pos, "nodes", diag.Quote(name)+" is listed twice", "remove one of them")
 		default:
 			seen[name] = true
 			b.job.Nodes = append(b.job.Nodes, item.Text)

@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -78,11 +79,11 @@ func (b *jobBuilder) checkRunningContainer(n *tree.Node) {
 
 func (b *jobBuilder) checkImage(n *tree.Node) {
 	if err := container.CheckImage(b.job.Image); err != nil {
-		b.Fail(n.Pos, "image", Quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
+		b.Fail(n.Pos, "image", diag.Quote(n.Text)+" is not the name of an image: "+err.Error(), "write a name such as postgres:18")
 	}
 	for _, item := range b.all.Get("volumes").Elements() {
 		if err := container.CheckVolume(item.Text); err != nil && item.Kind == tree.Scalar && !item.Bad {
-			b.Fail(item.Pos, "volumes", "the volume "+Quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
+			b.Fail(item.Pos, "volumes", "the volume "+diag.Quote(item.Text)+" is invalid: "+err.Error(), "write /srv/data:/data or NAME:/data, optionally followed by :ro")
 		}
 	}
 	if n := b.own.Get("command"); n.Is(tree.Scalar) && n.Blank() {

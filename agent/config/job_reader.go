@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
@@ -176,7 +177,7 @@ func (c *chains) link(r *rawJob) bool {
 			return true
 		}
 		if dependency == nil {
-			return refuse("unknown job "+Quote(name), suggest(c.collector, name, c.byName, ""))
+			return refuse("unknown job "+diag.Quote(name), suggest(c.collector, name, c.byName, ""))
 		}
 		if done, visited := c.done[dependency]; visited && !done {
 			cycle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
@@ -193,17 +194,17 @@ func (c *chains) link(r *rawJob) bool {
 		before := dependency.job
 		switch {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
-			return refuse(Quote(name)+" is disabled, so this job would never run", "disable this job too, or remove "+Quote(name)+" from after")
+			return refuse(diag.Quote(name)+" is disabled, so this job would never run", "disable this job too, or remove "+diag.Quote(name)+" from after")
 		case before.Schedule.Reboot():
-			return refuse(Quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
+			return refuse(diag.Quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
 		case before.Local != job.Local:
-			return refuse("only one of this job and "+Quote(name)+" is Local, and a chain cannot mix Local with other policies", "give them the same clusterPolicy")
+			return refuse("only one of this job and "+diag.Quote(name)+" is Local, and a chain cannot mix Local with other policies", "give them the same clusterPolicy")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
-			return refuse("this job and "+Quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
+			return refuse("this job and "+diag.Quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:
-			return refuse("the job depends on tasks of the DAGs "+Quote(dag)+" and "+Quote(before.DAG)+", which run independently of each other", "list jobs from one chain only")
+			return refuse("the job depends on tasks of the DAGs "+diag.Quote(dag)+" and "+diag.Quote(before.DAG)+", which run independently of each other", "list jobs from one chain only")
 		case job.Schedule != nil && (job.Schedule.Canonical() != before.Schedule.Canonical() || job.Timezone != before.Timezone):
-			return refuse(Quote(job.After[0])+" and "+Quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
+			return refuse(diag.Quote(job.After[0])+" and "+diag.Quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
 		}
 		dag = cmp.Or(dag, before.DAG)
 		job.Schedule, job.DayMatch, job.UTC, job.Timezone, job.Location = before.Schedule, before.DayMatch, before.UTC, before.Timezone, before.Location

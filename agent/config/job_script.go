@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/shelltext"
@@ -92,17 +93,17 @@ func (b *jobBuilder) readScript(set *jobfiles.Set, n *tree.Node) error {
 	problem := &fileProblem{at: n.Pos, key: "script"}
 	switch fault := editorFault(name, text); {
 	case fault != "":
-		problem.message, problem.hint = "the script "+Quote(n.Text)+" "+fault, editorFaultHint
+		problem.message, problem.hint = "the script "+diag.Quote(n.Text)+" "+fault, editorFaultHint
 	case len(bytes.TrimSpace(text)) == 0:
-		problem.message = "the script " + Quote(n.Text) + " is empty"
+		problem.message = "the script " + diag.Quote(n.Text) + " is empty"
 	case interpreter == nil && bytes.IndexByte(text, 0) >= 0:
-		problem.message = Quote(n.Text) + " is a binary file, not a script"
+		problem.message = diag.Quote(n.Text) + " is a binary file, not a script"
 		problem.hint = "list it in files, and start it with command: $" + jobfiles.Variable + "/" + n.Text
 	case interpreter == nil && bytes.HasPrefix(bytes.TrimSpace(text), []byte("#!")):
-		problem.message = "the script " + Quote(n.Text) + " does not begin with a complete #! line"
+		problem.message = "the script " + diag.Quote(n.Text) + " does not begin with a complete #! line"
 		problem.hint = "name the interpreter in the first line, and remove any empty lines and spaces before the #!"
 	case interpreter == nil && otherLanguages[extension] != "" && isUnixShell(b.all.Str("shell")):
-		problem.message = "the script " + Quote(n.Text) + " has no #! line, so the shell would run it"
+		problem.message = "the script " + diag.Quote(n.Text) + " has no #! line, so the shell would run it"
 		problem.hint = "begin the script with a line such as #!/usr/bin/env " + otherLanguages[extension]
 	default:
 		b.job.Script = &jobspec.Script{Name: name, Interpreter: interpreter}
@@ -176,6 +177,6 @@ func (b *jobBuilder) warnOfSourcedFile(list *tree.Node, f *jobfiles.File) {
 		return
 	}
 	if fault := editorFault(f.Name, f.Content); fault != "" {
-		b.Warn(list.Pos, "files", "the shell script "+Quote(f.Name)+" "+fault, editorFaultHint)
+		b.Warn(list.Pos, "files", "the shell script "+diag.Quote(f.Name)+" "+fault, editorFaultHint)
 	}
 }

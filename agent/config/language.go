@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -55,7 +56,7 @@ func foreignFormat(src *tree.Source) Diagnostics {
 			continue
 		}
 		if at := f.mark().FindSubmatchIndex(head); at != nil && (f.all == nil || f.all().Match(head)) {
-			return OneError(src.Position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
+			return diag.OneError(src.Position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
 	return nil

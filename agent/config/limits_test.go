@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -136,8 +137,8 @@ func TestManyIncludes(t *testing.T) {
 func TestManyProblems(t *testing.T) {
 	cfg, ds := loadFiles(t, testHost{}, yamlFile("jobs:\n"+strings.Repeat("  - {nam: x}\n", 3000)))
 	assert.Nil(t, cfg, "the configuration should be rejected")
-	if len(ds) != MaxDiagnostics+1 {
-		t.Fatalf("got %d diagnostics, want %d and a summary", len(ds), MaxDiagnostics)
+	if len(ds) != diag.MaxDiagnostics+1 {
+		t.Fatalf("got %d diagnostics, want %d and a summary", len(ds), diag.MaxDiagnostics)
 	}
 	assert.Empty(t, ds[len(ds)-1].File, "the summary should not name a file")
 }

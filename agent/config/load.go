@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -244,7 +245,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.InMemory = all.Find("dataDir") != nil && cfg.DataDir == ""
 	if n := all.Get("shutdownTimeout"); n != nil {
 		if v, ok := parseSeconds(n.Text); ok && !(v > 0) {
-			l.Fail(n.Pos, "shutdownTimeout", tree.Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+Quote(n.Text), "remove the key to wait without a limit")
+			l.Fail(n.Pos, "shutdownTimeout", tree.Spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+diag.Quote(n.Text), "remove the key to wait without a limit")
 		}
 	}
 	cfg.Logging = readLogging(l.decoder, all)

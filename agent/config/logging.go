@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -50,7 +51,7 @@ var pythonLevels = map[string]string{
 func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool) {
 	const key = "logging"
 	if version.Text != "1" {
-		d.Fail(version.Pos, key+".version", "logging.version must be 1, not "+Quote(version.Text), "")
+		d.Fail(version.Pos, key+".version", "logging.version must be 1, not "+diag.Quote(version.Text), "")
 	}
 	for _, own := range []string{"level", "format", "file", "stream", "rotation"} {
 		if n := s.Get(own); n != nil {
@@ -64,13 +65,13 @@ func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool)
 			if level := pythonLevels[strings.ToUpper(n.Text)]; level != "" {
 				out.Level = level
 			} else {
-				d.Warn(n.Pos, key, "unknown level "+Quote(n.Text)+" is ignored", "")
+				d.Warn(n.Pos, key, "unknown level "+diag.Quote(n.Text)+" is ignored", "")
 			}
 		}
 		for _, item := range logger.Get("handlers").Elements() {
 			used[item.Text] = true
 			if s.Get("handlers").Get(item.Text) == nil {
-				d.Warn(item.Pos, key, "unknown handler "+Quote(item.Text), "")
+				d.Warn(item.Pos, key, "unknown handler "+diag.Quote(item.Text), "")
 			}
 		}
 	}
@@ -78,9 +79,9 @@ func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool)
 	for _, e := range s.Get("handlers").Members() {
 		switch {
 		case !used[e.Key]:
-			d.Warn(e.Pos, key+".handlers."+e.Key, "the handler "+Quote(e.Key)+" is not used by the logger root or yacron2", "")
+			d.Warn(e.Pos, key+".handlers."+e.Key, "the handler "+diag.Quote(e.Key)+" is not used by the logger root or yacron2", "")
 		case taken != "":
-			d.Warn(e.Pos, key+".handlers."+e.Key, "only one handler is supported: the handler "+Quote(taken)+" is used, "+Quote(e.Key)+" is not", "")
+			d.Warn(e.Pos, key+".handlers."+e.Key, "only one handler is supported: the handler "+diag.Quote(taken)+" is used, "+diag.Quote(e.Key)+" is not", "")
 		case out.handler(d, e):
 			taken = e.Key
 		}
@@ -92,7 +93,7 @@ func (out *Logging) dictConfig(d *decoder, s, version *tree.Node, levelSet bool)
 	}
 	for _, e := range loggers.Members() {
 		if e.Key != "yacron2" {
-			d.Warn(e.Pos, key+".loggers."+e.Key, "the logger "+Quote(e.Key)+" is not supported", "")
+			d.Warn(e.Pos, key+".loggers."+e.Key, "the logger "+diag.Quote(e.Key)+" is not supported", "")
 		}
 	}
 	d.Warn(version.Pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
@@ -110,7 +111,7 @@ func (out *Logging) handler(d *decoder, e tree.Entry) bool {
 	case "logging.FileHandler", "logging.handlers.RotatingFileHandler", "logging.handlers.WatchedFileHandler":
 		out.File = h.Str("filename")
 		if out.File == "" {
-			d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler "+Quote(e.Key)+" has no filename", "")
+			d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler "+diag.Quote(e.Key)+" has no filename", "")
 			return false
 		}
 		if v, ok := intOf(h.Get("maxBytes")); ok && v > 0 {
@@ -120,7 +121,7 @@ func (out *Logging) handler(d *decoder, e tree.Entry) bool {
 			}
 		}
 	default:
-		d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler class "+Quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
+		d.Warn(e.Pos, "logging.handlers."+e.Key, "the handler class "+diag.Quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
 		return false
 	}
 	return true

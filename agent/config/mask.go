@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
@@ -16,7 +17,7 @@ import (
 // if the schema allows its key at that position and does not mark the key as secret. This file defines the rules, and
 // maskScanner applies them.
 
-var mask = []rune(Masked)
+var mask = []rune(diag.Masked)
 
 // showsValue reports whether a scalar that is written for the field may be quoted. f is nil for an unknown key.
 func (f *field) showsValue() bool {
@@ -80,7 +81,7 @@ func credentialAt(value string) int {
 		lastWord := before[strings.LastIndexAny(before, " \t{,\"'?&")+1:]
 		name := strings.TrimLeft(lastWord, "-")
 		from = separator + 1
-		isSensitive := PlainKey(name) && sensitive.Header(name)
+		isSensitive := diag.PlainKey(name) && sensitive.Header(name)
 		if isSensitive || strings.EqualFold(name, "url") || strings.EqualFold(name, "value") {
 			return len(value) - len(strings.TrimLeft(value[from:], " "))
 		}
@@ -164,4 +165,4 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 }
 
 // quoteURL returns an address for messages, with the user info of a URL masked.
-func quoteURL(address string) string { return Quote(sensitive.WithoutLogin(address)) }
+func quoteURL(address string) string { return diag.Quote(sensitive.WithoutLogin(address)) }

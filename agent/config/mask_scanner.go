@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -231,7 +232,7 @@ func (s *maskScanner) enterKey(length int, block bool) {
 	s.levels = append(s.levels, nesting{field: f, column: s.column(), labeled: block && takesLabel})
 
 	isKnown := f != nil || name == "<<" || schemaNames()[name]
-	shown := isKnown || (parent.showsNames() && PlainKey(name))
+	shown := isKnown || (parent.showsNames() && diag.PlainKey(name))
 	s.pass(s.at+length, shown)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -127,7 +128,7 @@ func noteCrontabDefaults(c *collector, defaults *tree.Node, hasOnProblem bool) {
 		hint = "to be notified of problems with any job or crontab entry, set notify at the top level"
 	}
 	keys := lists.Map(unused, func(e tree.Entry) string { return tree.Spell(e.Value, e.Key) })
-	c.Note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+AndList(keys), hint)
+	c.Note(unused[0].Pos, "defaults", "these defaults do not apply to crontab entries: "+diag.AndList(keys), hint)
 }
 
 // warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.

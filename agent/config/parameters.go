@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -29,7 +30,7 @@ func (b *jobBuilder) parameters() {
 		p := jobspec.Parameter{Name: name.Text, Default: item.Str("default"), Description: item.Str("description"), Secrecy: secrecy[name.Text]}
 		switch {
 		case !jobspec.IsVariableName(p.Name):
-			b.Fail(name.Pos, "parameters.name", Quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
+			b.Fail(name.Pos, "parameters.name", diag.Quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
 			continue
 		case known[p.Name]:
 			b.Fail(name.Pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
@@ -39,7 +40,7 @@ func (b *jobBuilder) parameters() {
 		if v := item.Get("pattern"); v.Is(tree.Scalar) {
 			var err error
 			if p.Pattern, err = jobspec.WholeMatch(v.Text); err != nil {
-				b.Fail(v.Pos, "parameters.pattern", Quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
+				b.Fail(v.Pos, "parameters.pattern", diag.Quote(v.Text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
 		}
@@ -139,13 +140,13 @@ func (c *chains) sourceProblem(job *jobspec.Job, p *jobspec.Parameter) (message,
 	source := c.byName[p.From]
 	switch {
 	case source == nil:
-		return "unknown job " + Quote(p.From), suggest(c.collector, p.From, c.byName, "")
+		return "unknown job " + diag.Quote(p.From), suggest(c.collector, p.From, c.byName, "")
 	case !c.precedes(p.From, job):
-		return Quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
+		return diag.Quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
 	case source.job.Approval:
-		return Quote(p.From) + " is an approval, and has no values", "name a job with a command"
+		return diag.Quote(p.From) + " is an approval, and has no values", "name a job with a command"
 	case source.job.Container != "":
-		return Quote(p.From) + " runs in a running container, and cannot pass values to later steps", "give that job an image instead, or pass the data in a volume"
+		return diag.Quote(p.From) + " runs in a running container, and cannot pass values to later steps", "give that job an image instead, or pass the data in a volume"
 	case holdsSecret(p) || holdsSecret(source.job.Parameter(p.Name)):
 		return p.Name + " is a secret, and values from earlier jobs are stored and shown in clear text",
 			"pass the path of a file instead; if it is no secret, list the variable in environment with secret: false"

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -42,7 +43,7 @@ func (l *loader) checkDataDir(top *tree.Node) {
 		return
 	}
 	if _, err := readfile.Dir(l.cfg.DataDir); errors.Is(err, syscall.ENOTDIR) {
-		l.Warn(top.Get("dataDir").Pos, "dataDir", Quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
+		l.Warn(top.Get("dataDir").Pos, "dataDir", diag.Quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
 	}
 }
 
@@ -75,6 +76,6 @@ func (d *decoder) checkSocket(n *tree.Node, key, path string) {
 		d.Warn(n.Pos, key, "this path is too long for a socket", hint)
 	}
 	if info, err := d.disk.stat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
-		d.Warn(n.Pos, key, Quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
+		d.Warn(n.Pos, key, diag.Quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
 	}
 }

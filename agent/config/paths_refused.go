@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -109,7 +110,7 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
 			continue
 		}
 		_, err := c.variables.get(variableFile{v.FromFile, j.RunAs}, func(f variableFile) (string, error) { return j.ReadVariable(f.path) })
-		c.refused(keys.Get("environment"), "environment", noStart+" without the variable "+Quote(v.Key), err)
+		c.refused(keys.Get("environment"), "environment", noStart+" without the variable "+diag.Quote(v.Key), err)
 	}
 	for _, e := range keys.Entries {
 		if e.Key != "environment" {
@@ -134,7 +135,7 @@ func (c *pathChecker) checkJob(j *jobspec.Job, keys *tree.Node) {
 func (c *pathChecker) checkDirectory(path string) error {
 	info, err := c.disk.stat(path)
 	if err == nil && !info.IsDir() {
-		return errors.New(Quote(path) + " is not a directory")
+		return errors.New(diag.Quote(path) + " is not a directory")
 	}
 	return err
 }
@@ -149,7 +150,7 @@ func (c *pathChecker) checkProgram(path string) error {
 		return err
 	}
 	if info.IsDir() || info.Mode()&0o111 == 0 {
-		return errors.New(Quote(path) + " is not an executable file")
+		return errors.New(diag.Quote(path) + " is not an executable file")
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -45,7 +46,7 @@ func CheckProject(current string, next *Bundle) error {
 	}
 	shown := "none"
 	if named != "" {
-		shown = Quote(named)
+		shown = diag.Quote(named)
 	}
-	return fmt.Errorf("%w: the current project is %s, and these files name %s; to replace all jobs of the current project, use apply -replace-project", ErrProject, Quote(current), shown)
+	return fmt.Errorf("%w: the current project is %s, and these files name %s; to replace all jobs of the current project, use apply -replace-project", ErrProject, diag.Quote(current), shown)
 }

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -42,7 +43,7 @@ func readProxy(d *decoder, n *tree.Node) *Proxy {
 		switch {
 		case !header.Is(tree.Scalar):
 		case !httpguts.ValidHeaderFieldName(header.Text):
-			d.Fail(header.Pos, "web.proxy."+key, Quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
+			d.Fail(header.Pos, "web.proxy."+key, diag.Quote(header.Text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
 		case strings.EqualFold(header.Text, "Authorization"):
 			d.Fail(header.Pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
 		}
@@ -65,9 +66,9 @@ func (p *Proxy) readGroup(d *decoder, n *tree.Node, key string) {
 	switch {
 	case !name.Is(tree.Scalar):
 	case name.Text == "" || name.Text != strings.TrimSpace(name.Text):
-		d.Fail(name.Pos, key+".name", Quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
+		d.Fail(name.Pos, key+".name", diag.Quote(name.Text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
 	case strings.Contains(name.Text, p.GroupsSeparator):
-		d.Fail(name.Pos, key+".name", "the group "+Quote(name.Text)+" contains the separator "+Quote(p.GroupsSeparator),
+		d.Fail(name.Pos, key+".name", "the group "+diag.Quote(name.Text)+" contains the separator "+diag.Quote(p.GroupsSeparator),
 			"write one entry for each group, or set another "+tree.Spell(n, "groupsSeparator"))
 	}
 	jobs := tokenJobs(d.collector, n.Get("jobs"), key+".jobs")

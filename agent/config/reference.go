@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/agent/config/diag"
 )
 
 // Key is one key of the configuration as the schema has it, for documentation.
@@ -65,7 +67,7 @@ func describeKey(k *field, withShort bool) Key {
 func typeName(f *field) string {
 	switch {
 	case f.kind == enumKind:
-		return OrList(f.enum)
+		return diag.OrList(f.enum)
 	case f.pairs:
 		return "mapping, or list of mappings"
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:

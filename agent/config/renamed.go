@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -26,9 +27,9 @@ func (jr *jobReader) checkRenames(raw []rawJob, byName map[string]*rawJob) {
 		case former == r.job.Name:
 			refuse(tree.Spell(n, "renamedFrom")+" is the job's present name", "write the name that the job had before, or remove the key")
 		case other != nil:
-			refuse("the job "+Quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+tree.Spell(n, "renamedFrom"))
+			refuse("the job "+diag.Quote(former)+" still exists at "+fileLine(other.own.Get("name").Pos), "remove that job, or remove "+tree.Spell(n, "renamedFrom"))
 		case claimed[former] != nil:
-			refuse("a different job is already renamed from "+Quote(former)+" at "+fileLine(claimed[former].Pos), "keep the key in only one of the jobs")
+			refuse("a different job is already renamed from "+diag.Quote(former)+" at "+fileLine(claimed[former].Pos), "keep the key in only one of the jobs")
 		default:
 			claimed[former] = n
 		}

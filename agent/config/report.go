@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -127,7 +128,7 @@ var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 func (d *decoder) sentry(key string, n *tree.Node, s *report.Sentry) {
 	s.OwnLevel = n.Get("level").Is(tree.Scalar)
 	if !slices.Contains(sentryLevels, s.Level) {
-		d.Warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+Quote(s.Level), "the levels are "+OrList(sentryLevels))
+		d.Warn(n.Get("level").Pos, key+".level", "unknown Sentry level "+diag.Quote(s.Level), "the levels are "+diag.OrList(sentryLevels))
 	}
 	for _, item := range n.Get("fingerprint").Elements() {
 		d.template(key+".fingerprint", item)
@@ -175,7 +176,7 @@ func (d *decoder) webhook(key string, n *tree.Node, w *report.Webhook) {
 	w.Headers = d.headers(key+".headers", n.Get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
-		d.Warn(n.Get("timeout").Pos, key+".timeout", "a timeout of "+Quote(n.Get("timeout").Text)+" would never expire: using 10 seconds", "use a number above 0")
+		d.Warn(n.Get("timeout").Pos, key+".timeout", "a timeout of "+diag.Quote(n.Get("timeout").Text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -73,9 +74,9 @@ func readRoutes(d *decoder, n *tree.Node) (routes []Route) {
 		itemKey := fmt.Sprintf("%s[%d]", key, i)
 		switch {
 		case !routeName.MatchString(name.Text):
-			d.Fail(name.Pos, itemKey+".name", Quote(name.Text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
+			d.Fail(name.Pos, itemKey+".name", diag.Quote(name.Text)+" is not a valid route name", "use 1 to 64 letters, digits, dots, underscores or hyphens")
 		case slices.ContainsFunc(routes, func(r Route) bool { return r.Name == name.Text }):
-			d.Fail(name.Pos, itemKey+".name", "duplicate route name "+Quote(name.Text), "give each route its own name")
+			d.Fail(name.Pos, itemKey+".name", "duplicate route name "+diag.Quote(name.Text), "give each route its own name")
 		}
 		routes = append(routes, readRoute(d, item, itemKey))
 	}
@@ -90,11 +91,11 @@ func routeSelection(d *decoder, n *tree.Node, key string) Route {
 	}
 	for _, label := range n.Get("labels").Members() {
 		if label.Value.Blank() {
-			d.Fail(label.Pos, key+".labels."+label.Key, "the label "+Quote(label.Key)+" has no value", "write the value that the jobs have")
+			d.Fail(label.Pos, key+".labels."+label.Key, "the label "+diag.Quote(label.Key)+" has no value", "write the value that the jobs have")
 		}
 	}
 	if jobs == nil && len(n.Get("labels").Members()) == 0 {
-		d.Fail(n.Pos, key, "the route "+Quote(n.Str("name"))+" selects no jobs", "set labels, jobs, or both")
+		d.Fail(n.Pos, key, "the route "+diag.Quote(n.Str("name"))+" selects no jobs", "set labels, jobs, or both")
 	}
 	selection := jobset.Selection{Patterns: jobPatterns(d.collector, jobs, key+".jobs"), Labels: d.labels(n.Get("labels"), key+".labels")}
 	return Route{Name: n.Str("name"), Selection: selection}
@@ -104,7 +105,7 @@ func readRoute(d *decoder, n *tree.Node, key string) Route {
 	route := routeSelection(d, n, key)
 	route.Hooks = d.hooks(key, n)
 	if route.Hooks == nil && d.ErrorCount() == 0 { // after an error, the receiver may only be malformed
-		d.Fail(n.Pos, key+".report", "the route "+Quote(route.Name)+" has no receiver", addReceiverHint)
+		d.Fail(n.Pos, key+".report", "the route "+diag.Quote(route.Name)+" has no receiver", addReceiverHint)
 	}
 	return route
 }

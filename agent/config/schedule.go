@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -138,7 +139,7 @@ func (b *jobBuilder) scheduleLine(n *tree.Node) (string, bool) {
 			b.Fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" is blank", "to match every "+unit+", write \"*\"")
 			ok = false
 		case len(strings.Fields(v.Text)) > 1:
-			b.Fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" must be a single field, not "+Quote(v.Text),
+			b.Fail(v.Pos, "schedule."+key, tree.Spell(n, key)+" must be a single field, not "+diag.Quote(v.Text),
 				"separate several values with commas: "+strings.Join(strings.Fields(v.Text), ","))
 			ok = false
 		default:
@@ -156,20 +157,20 @@ func (b *jobBuilder) scheduleError(n *tree.Node, text string, se *schedule.Error
 	at, key := n.At(se.Offset), "schedule"
 	message := se.Reason
 	for _, field := range scheduleFields {
-		if n.Kind == tree.Mapping && PlainWord(field) == PlainWord(se.Field) {
+		if n.Kind == tree.Mapping && diag.PlainWord(field) == diag.PlainWord(se.Field) {
 			at, key = cmp.Or(n.Get(field), n).Pos, "schedule."+field
 		}
 	}
 	if se.Field != "" {
 		what := se.Field
 		if se.Value != "" && se.Value != text {
-			what += " " + Quote(se.Value)
+			what += " " + diag.Quote(se.Value)
 		}
 		message = what + ": " + message
 	}
 	hint := se.Hint
 	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.Kind == tree.Scalar {
-		hint = "remove the quotes inside the value: write " + Quote(trimmed)
+		hint = "remove the quotes inside the value: write " + diag.Quote(trimmed)
 	}
 	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {
 	case hashed && b.job.Name == "":
@@ -180,7 +181,7 @@ func (b *jobBuilder) scheduleError(n *tree.Node, text string, se *schedule.Error
 	if strings.Contains(text, ";") {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
 	}
-	b.Fail(at, key, "the schedule "+Quote(text)+" cannot be read: "+message, hint)
+	b.Fail(at, key, "the schedule "+diag.Quote(text)+" cannot be read: "+message, hint)
 }
 
 // hashedItem is H, H(10-29) or H/15.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -53,8 +54,8 @@ func trialJob(out *collector, given []Given) *tree.Node {
 			}
 			job.Set(e)
 		default:
-			hint := "valid keys: " + AndList(trialKeys) + ", or instead of schedule " + AndList(scheduleFields)
-			out.Fail(tree.Pos{}, "", "unknown schedule key "+Quote(g.Key), DidYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
+			hint := "valid keys: " + diag.AndList(trialKeys) + ", or instead of schedule " + diag.AndList(scheduleFields)
+			out.Fail(tree.Pos{}, "", "unknown schedule key "+diag.Quote(g.Key), diag.DidYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
 	}
 	switch line := job.Get("schedule"); {

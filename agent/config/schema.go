@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
@@ -256,9 +257,9 @@ func (f *field) offered() []*field {
 
 // alias returns the field that other programs give this name, or nil.
 func (f *field) alias(name string) *field {
-	plain := PlainWord(name)
+	plain := diag.PlainWord(name)
 	for _, k := range f.offered() {
-		if slices.ContainsFunc(k.aliases, func(a string) bool { return PlainWord(a) == plain }) {
+		if slices.ContainsFunc(k.aliases, func(a string) bool { return diag.PlainWord(a) == plain }) {
 			return k
 		}
 	}
@@ -342,7 +343,7 @@ func (f *field) keyNames(d tree.Dialect) []string { return spelledAll(f.offered(
 func (f *field) noun() string {
 	switch f.kind {
 	case enumKind:
-		return OrList(f.enum)
+		return diag.OrList(f.enum)
 	case eitherKind:
 		return f.elem.noun() + " or " + f.other.noun()
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
@@ -115,7 +116,7 @@ func (s *shipper) matching(job *tree.Source, item *tree.Node) (files []*jobfiles
 	}
 	matches, err := s.expanded(job, item)
 	if err != nil {
-		problem := &fileProblem{at: item.Pos, key: "files", message: Quote(item.Text) + ": " + err.Error()}
+		problem := &fileProblem{at: item.Pos, key: "files", message: diag.Quote(item.Text) + ": " + err.Error()}
 		if strings.Contains(item.Text, "**") {
 			problem.hint = "use one * for each directory level, as in [lib/*.py, lib/*/*.py]"
 		}
@@ -132,7 +133,7 @@ func (s *shipper) matching(job *tree.Source, item *tree.Node) (files []*jobfiles
 		}
 	}
 	if len(files) == 0 {
-		return nil, &fileProblem{item.Pos, "files", "no file matches " + Quote(item.Text),
+		return nil, &fileProblem{item.Pos, "files", "no file matches " + diag.Quote(item.Text),
 			"the pattern is relative to this file's directory, and skips directories and hidden files"}
 	}
 	return files, nil
@@ -142,7 +143,7 @@ func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
 
 // problemWith explains why the file that a value names cannot be used.
 func problemWith(n *tree.Node, key string, err error) *fileProblem {
-	p := &fileProblem{at: n.Pos, key: key, message: "cannot use " + Quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err)}
+	p := &fileProblem{at: n.Pos, key: key, message: "cannot use " + diag.Quote(sensitive.WithoutLogin(n.Text)) + ": " + reason(err)}
 	writable, isWritable := errors.AsType[writableError](err)
 	switch {
 	case isWritable:

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lists"
 )
@@ -47,7 +48,7 @@ func (t fileTotal) check() error {
 	switch {
 	case t.bytes > MaxBundleSize:
 		return limitError(fmt.Sprintf("the files add up to %s, and the limit is %s; the largest is %s with %s",
-			mebibytes(t.bytes), mebibytes(MaxBundleSize), Quote(t.largest.name), mebibytes(t.largest.size)))
+			mebibytes(t.bytes), mebibytes(MaxBundleSize), diag.Quote(t.largest.name), mebibytes(t.largest.size)))
 	case t.count > MaxBundleFiles:
 		return limitError(fmt.Sprintf("that makes %d files in all, and the limit is %d", t.count, MaxBundleFiles))
 	}

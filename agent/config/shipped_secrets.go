@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
@@ -45,12 +46,12 @@ func (s *shipper) matchedSecrets(job *tree.Source, script, list *tree.Node) *fil
 		var secrets []string
 		for _, f := range files {
 			if !named[f.Name] && s.isSecret(f) {
-				secrets = append(secrets, Quote(f.Name))
+				secrets = append(secrets, diag.Quote(f.Name))
 			}
 		}
 		if len(secrets) > 0 {
 			return &fileProblem{at: pattern.Pos, key: "files",
-				message: Quote(pattern.Text) + " matches a private key or an .env file: " + FirstFew(secrets),
+				message: diag.Quote(pattern.Text) + " matches a private key or an .env file: " + diag.FirstFew(secrets),
 				hint:    "narrow the pattern, or name the file in files if it is meant to be deployed with the job"}
 		}
 	}

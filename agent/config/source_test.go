@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -125,7 +126,7 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 			}
 			end = hidden.to
 		}
-		if line, caret := Excerpt(src, 1+random.IntN(2), random.IntN(20), maskedLine); caret < -1 || !utf8.ValidString(line) {
+		if line, caret := diag.Excerpt(src, 1+random.IntN(2), random.IntN(20), maskedLine); caret < -1 || !utf8.ValidString(line) {
 			t.Fatalf("%q has the excerpt %q, %d", src.Text, line, caret)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -28,7 +29,7 @@ func (b *jobBuilder) splay() {
 		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of these policies, or remove splay")
 	case j.Schedule == nil: // that was reported
 	case !j.Schedule.Timed():
-		refuse("splay delays scheduled starts, and "+Quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
+		refuse("splay delays scheduled starts, and "+diag.Quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
 	case j.Splay > shortestInterval(j.Schedule): // Each delay is below Splay.
 		interval := timetext.FormatDuration(shortestInterval(j.Schedule))
 		b.Fail(b.all.Get("splay").Pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/agext/levenshtein"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -20,7 +21,7 @@ func suggest[V any](out *collector, word string, names map[string]V, fallback st
 		return fallback
 	}
 	out.compared += len(names)
-	return DidYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
+	return diag.DidYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
 }
 
 // keyPaths returns the paths of all keys of the schema that have this name, for a key that
@@ -38,9 +39,9 @@ func keyPaths(name string, d tree.Dialect) []string {
 // nearestKey is nearest for the keys of the schema, but accepts only a typing error, the first words of a key, or a key
 // with a unit. A user who follows a wrong hint gets a valid file that does something else.
 func nearestKey(word string, keys []string) string {
-	plain := PlainWord(word)
-	return Nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
-		p := PlainWord(key)
+	plain := diag.PlainWord(word)
+	return diag.Nearest(word, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		p := diag.PlainWord(key)
 		return !isTypo(plain, p) && !strings.HasPrefix(tree.SnakeCase(key), tree.SnakeCase(word)+"_") && plain != p+"seconds"
 	}))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -17,12 +18,12 @@ const (
 var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", maxDepth)
 
 // checkText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
-func checkText(src *tree.Source) Diagnostics {
+func checkText(src *tree.Source) diag.Diagnostics {
 	text, valid := src.Text, src.Dialect == tree.Crontab || utf8.Valid(src.Text)
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
-			return OneError(src.Position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
+			return diag.OneError(src.Position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
 		}
 		i += size
 	}
@@ -31,10 +32,10 @@ func checkText(src *tree.Source) Diagnostics {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
-				return OneError(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
+				return diag.OneError(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
-			return OneError(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")
+			return diag.OneError(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	return nil
@@ -43,7 +44,7 @@ func checkText(src *tree.Source) Diagnostics {
 // treeBuilder is the state that the converters from YAML and HCL to nodes have in common.
 type treeBuilder struct {
 	src      *tree.Source
-	problems Diagnostics
+	problems diag.Diagnostics
 	index    map[mappingKey]int // of the entries after the first scannedKeys of each mapping
 }
 
@@ -57,8 +58,8 @@ const scannedKeys = 20
 
 // fail records a syntax error, and returns a placeholder for the value.
 func (b *treeBuilder) fail(at tree.Pos, message, hint string) *tree.Node {
-	if len(b.problems) < MaxDiagnostics {
-		b.problems = append(b.problems, ErrorAt(at, message, hint))
+	if len(b.problems) < diag.MaxDiagnostics {
+		b.problems = append(b.problems, diag.ErrorAt(at, message, hint))
 	}
 	return &tree.Node{Pos: at, Bad: true}
 }

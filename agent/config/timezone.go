@@ -10,6 +10,7 @@ import (
 	"time"
 	_ "time/tzdata" // zones work in an image without zone files
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -44,7 +45,7 @@ func (b *jobBuilder) zone() {
 		}
 		loc, err := b.host.zone(n.Text)
 		if err != nil {
-			b.Fail(n.Pos, "timezone", "unknown time zone "+Quote(n.Text), b.host.zoneHint(n.Text))
+			b.Fail(n.Pos, "timezone", "unknown time zone "+diag.Quote(n.Text), b.host.zoneHint(n.Text))
 			return
 		}
 		j.Timezone, j.Location = n.Text, loc
@@ -125,8 +126,8 @@ func (h *hostCache) zoneHint(name string) string {
 		}
 	}
 	hint := "write an IANA name like Europe/Berlin"
-	if len(h.zoneHints) < MaxDiagnostics {
-		hint, _ = h.zoneHints.get(name, func(string) (string, error) { return DidYouMean(name, strings.Fields(zonesText), hint), nil })
+	if len(h.zoneHints) < diag.MaxDiagnostics {
+		hint, _ = h.zoneHints.get(name, func(string) (string, error) { return diag.DidYouMean(name, strings.Fields(zonesText), hint), nil })
 	}
 	return hint
 }
@@ -150,7 +151,7 @@ func (System) LocalZone() (string, error) {
 		}
 		name := afterZoneinfo(tz)
 		if _, err := loadZone(name); err != nil {
-			return "", errors.New("the variable TZ is set to " + Quote(tz) + ", which is not a time zone name")
+			return "", errors.New("the variable TZ is set to " + diag.Quote(tz) + ", which is not a time zone name")
 		}
 		return name, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -34,7 +35,7 @@ func (all definedLimits) add(out *collector, section *tree.Node) {
 	for _, e := range section.Entries {
 		key := "limits." + e.Key
 		if first, ok := all[e.Key]; ok {
-			out.Fail(e.Pos, key, "duplicate limit "+Quote(e.Key)+", first defined at "+fileLine(first.at), "keep one of the two")
+			out.Fail(e.Pos, key, "duplicate limit "+diag.Quote(e.Key)+", first defined at "+fileLine(first.at), "keep one of the two")
 			continue
 		}
 		if len(all) == maxLimits {
@@ -42,7 +43,7 @@ func (all definedLimits) add(out *collector, section *tree.Node) {
 			return
 		}
 		if len(e.Key) > maxLimitName || !limitName().MatchString(e.Key) {
-			out.Fail(e.Pos, "limits", Quote(e.Key)+" is not a valid name for a limit",
+			out.Fail(e.Pos, "limits", diag.Quote(e.Key)+" is not a valid name for a limit",
 				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
 			continue
 		}
@@ -58,7 +59,7 @@ func readLimit(out *collector, e tree.Entry) history.Limit {
 	limit.Slots = slots
 	isReported := n.Kind != tree.Scalar || n.Bad || limit.PerNode && !isNumber // by the parser or the checker
 	if !isReported && (slots < 1 || slots > maxSlots) {
-		out.Fail(n.Pos, "limits."+e.Key, "the limit "+e.Key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+Quote(n.Text),
+		out.Fail(n.Pos, "limits."+e.Key, "the limit "+e.Key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+diag.Quote(n.Text),
 			"write how many jobs may use this limit at the same time")
 	}
 	return limit
@@ -79,16 +80,16 @@ func (b *jobBuilder) uses() {
 		switch {
 		case item.Kind != tree.Scalar || item.Bad:
 		case !known && b.lacksVersion:
-			b.awaitVersion(b.rawJob, item.Pos, "uses", "it uses the unknown limit "+Quote(item.Text))
+			b.awaitVersion(b.rawJob, item.Pos, "uses", "it uses the unknown limit "+diag.Quote(item.Text))
 		case !known:
-			b.Fail(item.Pos, "uses", "unknown limit "+Quote(item.Text), suggest(b.collector, item.Text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
+			b.Fail(item.Pos, "uses", "unknown limit "+diag.Quote(item.Text), suggest(b.collector, item.Text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
 		case slices.Contains(b.job.Uses, limit.Limit):
-			b.Fail(item.Pos, "uses", Quote(item.Text)+" is listed twice", "remove one of them")
+			b.Fail(item.Pos, "uses", diag.Quote(item.Text)+" is listed twice", "remove one of them")
 		case b.job.Local && !limit.PerNode:
-			b.Fail(item.Pos, "uses", "a Local job cannot use the shared limit "+Quote(item.Text)+": it runs on its own host, without the cluster",
+			b.Fail(item.Pos, "uses", "a Local job cannot use the shared limit "+diag.Quote(item.Text)+": it runs on its own host, without the cluster",
 				"use a limit with "+tree.Spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
 		case len(b.job.Uses) > 0 && b.job.Uses[0].PerNode != limit.PerNode:
-			b.Fail(item.Pos, "uses", "a job cannot use both kinds of limits, and only one of "+Quote(b.job.Uses[0].Name)+" and "+Quote(item.Text)+" has "+tree.Spell(item, "perNode"),
+			b.Fail(item.Pos, "uses", "a job cannot use both kinds of limits, and only one of "+diag.Quote(b.job.Uses[0].Name)+" and "+diag.Quote(item.Text)+" has "+tree.Spell(item, "perNode"),
 				"remove one of them, or divide the work into two jobs of a chain")
 		default:
 			b.job.Uses = append(b.job.Uses, limit.Limit)

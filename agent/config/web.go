@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -34,7 +35,7 @@ func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
 	for i, item := range n.Get("hosts").Elements() {
 		name := strings.TrimPrefix(item.Text, "*.")
 		if item.Kind == tree.Scalar && item.Text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			d.Fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", Quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
+			d.Fail(item.Pos, "web.hosts["+strconv.Itoa(i)+"]", diag.Quote(item.Text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 	}
 	w.readTokens(d, n)
@@ -56,7 +57,7 @@ func readWeb(d *decoder, n *tree.Node, defaultSocket string, root bool) *Web {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.Text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			d.Warn(m.Pos, "web.socketMode", tree.Spell(m, "socketMode")+" "+Quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
+			d.Warn(m.Pos, "web.socketMode", tree.Spell(m, "socketMode")+" "+diag.Quote(m.Text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
 	w.ExternalURL = externalURL(d.collector, n.Get("externalUrl"))
@@ -173,16 +174,16 @@ func (w *Web) readTokens(d *decoder, n *tree.Node) {
 		case t.Name == "":
 			d.Fail(item.Pos, key+".name", "a token needs a name", "")
 		case names[t.Name]:
-			d.Fail(item.Get("name").Pos, key+".name", "duplicate token name "+Quote(t.Name), "")
+			d.Fail(item.Get("name").Pos, key+".name", "duplicate token name "+diag.Quote(t.Name), "")
 		}
 		names[t.Name] = true
 		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
-			d.Fail(item.Pos, key, "the token "+Quote(t.Name)+" has no secret", "set value, "+tree.Spell(item, "fromFile")+" or "+tree.Spell(item, "fromEnvVar"))
+			d.Fail(item.Pos, key, "the token "+diag.Quote(t.Name)+" has no secret", "set value, "+tree.Spell(item, "fromFile")+" or "+tree.Spell(item, "fromEnvVar"))
 		case 1:
-			tokenWarning(d, item, key, "the token "+Quote(t.Name))
+			tokenWarning(d, item, key, "the token "+diag.Quote(t.Name))
 		default:
-			d.Fail(item.Pos, key, "the token "+Quote(t.Name)+" has more than one source: "+AndList(sources), "keep one of them")
+			d.Fail(item.Pos, key, "the token "+diag.Quote(t.Name)+" has more than one source: "+diag.AndList(sources), "keep one of them")
 		}
 		w.Tokens = append(w.Tokens, t)
 	}
@@ -206,7 +207,7 @@ func tokenJobs(out *collector, n *tree.Node, key string) []string {
 func jobPatterns(out *collector, n *tree.Node, key string) (patterns []string) {
 	for i, item := range n.Elements() {
 		if item.Kind == tree.Scalar && (item.Text == "" || strings.ContainsFunc(item.Text, unicode.IsControl)) {
-			out.Fail(item.Pos, key+"["+strconv.Itoa(i)+"]", Quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
+			out.Fail(item.Pos, key+"["+strconv.Itoa(i)+"]", diag.Quote(item.Text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
 		}
 		patterns = append(patterns, item.Text)
 	}
@@ -237,7 +238,7 @@ func (m *Metrics) read(d *decoder, n *tree.Node) {
 		}
 		if !(v > last) || math.IsInf(v, 0) {
 			d.Fail(item.Pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
-				tree.Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+Quote(item.Text)+" is not", "")
+				tree.Spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+diag.Quote(item.Text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)

@@ -14,20 +14,21 @@ import (
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
+	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
 // holds nothing but comments.
-func parseYAML(src *tree.Source) (*tree.Node, Diagnostics) {
+func parseYAML(src *tree.Source) (*tree.Node, diag.Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
 	c := newYAMLConverter(src)
 	root, err := c.document(bytes.NewReader(src.Text))
 	if err != nil {
-		return nil, Diagnostics{explainYAML(src, err)}
+		return nil, diag.Diagnostics{explainYAML(src, err)}
 	}
 	return root, c.problems
 }
@@ -62,10 +63,10 @@ func (c *yamlConverter) document(text io.Reader) (*tree.Node, error) {
 }
 
 // explainYAML turns a syntax error of the YAML library into a problem with a hint.
-func explainYAML(src *tree.Source, err error) Diagnostic {
+func explainYAML(src *tree.Source, err error) diag.Diagnostic {
 	le, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
-		return ErrorAt(tree.Pos{Src: src}, "invalid YAML: "+err.Error(), "")
+		return diag.ErrorAt(tree.Pos{Src: src}, "invalid YAML: "+err.Error(), "")
 	}
 	at := tree.Pos{Src: src, Line: int32(le.Mark.Line), Column: int32(le.Mark.Column)}
 	if strings.HasPrefix(le.ContextMsg, "while scanning an alias") || strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") {
@@ -78,39 +79,39 @@ func explainYAML(src *tree.Source, err error) Diagnostic {
 	indented := strings.TrimLeft(line, " ")
 	switch {
 	case strings.HasPrefix(le.Message, "exceeded max depth"):
-		return ErrorAt(at, tooDeep, "")
+		return diag.ErrorAt(at, tooDeep, "")
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
 		at.Column = int32(len(line)-len(indented)) + 1
-		return ErrorAt(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
+		return diag.ErrorAt(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
 	case strings.HasPrefix(rest, "*"):
 		if before, _, ok := strings.Cut(line, "*"); ok { // an alias may end before what is wrong
 			at.Column = int32(utf8.RuneCountInString(before)) + 1
 		}
-		return ErrorAt(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
+		return diag.ErrorAt(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
 	case strings.HasPrefix(le.Message, "unknown anchor"):
-		return ErrorAt(at, le.Message, "define the anchor earlier in the file with &, or put the value in quotes")
+		return diag.ErrorAt(at, le.Message, "define the anchor earlier in the file with &, or put the value in quotes")
 	case strings.HasPrefix(rest, "@"), strings.HasPrefix(rest, "%"), strings.HasPrefix(rest, "`"):
-		return ErrorAt(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
+		return diag.ErrorAt(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
 	if odd, name := unicodeSpace(src, at.Line); name != "" {
-		return ErrorAt(odd, "unexpected invisible "+name, InvisibleHint)
+		return diag.ErrorAt(odd, "unexpected invisible "+name, diag.InvisibleHint)
 	}
 	switch {
 	case strings.HasPrefix(le.Message, "mapping values are not allowed"):
-		return ErrorAt(at, "a key is not expected here", "check the indentation, or put a value that contains \": \" in quotes")
+		return diag.ErrorAt(at, "a key is not expected here", "check the indentation, or put a value that contains \": \" in quotes")
 	case strings.HasPrefix(le.Message, "did not find expected key"), strings.HasPrefix(le.Message, "did not find expected '-' indicator"),
 		strings.HasPrefix(le.Message, "did not find expected <document start>"):
-		return ErrorAt(at, "unexpected content after the previous line", "check the indentation and the quotes of the lines before")
+		return diag.ErrorAt(at, "unexpected content after the previous line", "check the indentation and the quotes of the lines before")
 	case strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") && strings.Contains(le.Message, "end of stream"):
-		return ErrorAt(at, "unclosed quote", "close it")
+		return diag.ErrorAt(at, "unclosed quote", "close it")
 	case strings.HasPrefix(le.Message, "found unknown escape character"):
-		return ErrorAt(at, "unknown escape sequence in a double-quoted string", "write \\\\ for a backslash, or use single quotes")
+		return diag.ErrorAt(at, "unknown escape sequence in a double-quoted string", "write \\\\ for a backslash, or use single quotes")
 	case strings.Contains(le.Message, "incompatible YAML document"):
-		return ErrorAt(at, "this %YAML directive is not supported", "remove the line")
+		return diag.ErrorAt(at, "this %YAML directive is not supported", "remove the line")
 	case le.ContextMsg != "":
-		return ErrorAt(at, le.ContextMsg+": "+le.Message, "")
+		return diag.ErrorAt(at, le.ContextMsg+": "+le.Message, "")
 	}
-	return ErrorAt(at, le.Message, "")
+	return diag.ErrorAt(at, le.Message, "")
 }
 
 // unicodeSpace finds a Unicode space or format character in a line or the one above. YAML does not treat
@@ -178,7 +179,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *tree.Node {
 	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
 		out = c.fail(out.Pos, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
 	default:
-		c.fail(out.Pos, "the tag "+Quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
+		c.fail(out.Pos, "the tag "+diag.Quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
 	}
 	switch {
 	case depth >= maxDepth:
@@ -225,11 +226,11 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *tree.Node, depth int) {
 		case k.Kind != yaml.ScalarNode:
 			c.fail(at, "a key must be a string", "put a value that begins with [ or { in quotes")
 		case k.Style&yaml.TaggedStyle != 0:
-			c.fail(c.pos(k), "the tag "+Quote(k.Tag)+" is not supported", "remove it")
+			c.fail(c.pos(k), "the tag "+diag.Quote(k.Tag)+" is not supported", "remove it")
 		case first != nil:
 			name := "this key"
-			if PlainKey(k.Value) {
-				name = "the key " + Quote(k.Value)
+			if diag.PlainKey(k.Value) {
+				name = "the key " + diag.Quote(k.Value)
 			}
 			c.fail(at, name+" is already defined at line "+strconv.Itoa(int(first.Pos.Line)), "keep one of the two")
 		case k.Tag == "!!merge":
