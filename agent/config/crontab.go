@@ -105,7 +105,7 @@ func readEntries(src *tree.Source, options Options) ([]crontabEntry, diag.Diagno
 	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
 		src.Text = blankComments(tree.UnixLines(src.Text))
-		if ps := checkText(src); ps != nil {
+		if ps := CheckText(src); ps != nil {
 			return nil, ps, nil
 		}
 	} else if !bytes.Contains(src.Text, []byte("\n")) {

@@ -236,7 +236,7 @@ func (r *fileReader) read(src *tree.Source) *file {
 	r.files[src.Path] = f
 	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*tree.Source) (*tree.Node, Diagnostics){tree.YAML: parseYAML, tree.HCL: readHCL, tree.Crontab: r.crontab}
+	parsers := [...]func(*tree.Source) (*tree.Node, Diagnostics){tree.YAML: ParseYAML, tree.HCL: readHCL, tree.Crontab: r.crontab}
 	root, problems := parsers[src.Dialect](src)
 	unknown := func(e tree.Entry) bool { return fileKeys.writtenKey(e.Key) == nil }
 	if len(problems) > 0 || root != nil && (root.Kind != tree.Mapping || slices.ContainsFunc(root.Entries, unknown)) {

@@ -19,14 +19,14 @@ import (
 // maxHCLSize bounds an HCL file, in bytes.
 const maxHCLSize = 8 << 20
 
-// parseHCL reads one HCL file. It accepts only strings, numbers, lists, objects, and the functions env
+// ParseHCL reads one HCL file. It accepts only strings, numbers, lists, objects, and the functions env
 // and file for secrets. The template sequences ${ and %{ are rejected with a hint on escaping.
 //
 // schema describes the top level of the file. hides reports whether the text between two offsets may be a secret, which
 // messages must not quote.
 //
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
-func parseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (*tree.Node, diag.Diagnostics) {
+func ParseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (*tree.Node, diag.Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
 	src.Text = bytes.ReplaceAll(tree.UnixLines(src.Text), []byte("\r\n"), []byte("\n"))
 	if len(src.Text) > maxHCLSize {
@@ -35,9 +35,9 @@ func parseHCL(src *tree.Source, schema *HCLKey, hides func(from, to int) bool) (
 	if i := looksLikeYAML().FindSubmatchIndex(src.Text); i != nil {
 		return nil, diag.OneError(src.Position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
-	ends, ps := splitHCL(src, schema, hclPartSize)
+	ends, ps := splitHCL(src, schema, HCLPartSize)
 	if ps == nil {
-		ps = checkText(src)
+		ps = CheckText(src)
 	}
 	if ps != nil {
 		return nil, ps

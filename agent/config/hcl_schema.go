@@ -9,7 +9,7 @@ import (
 
 // readHCL parses an HCL file of the configuration.
 func readHCL(src *tree.Source) (*tree.Node, Diagnostics) {
-	return parseHCL(src, hclSchema(), func(from, to int) bool { return hides(src, from, to) })
+	return ParseHCL(src, hclSchema(), func(from, to int) bool { return hides(src, from, to) })
 }
 
 // hclSchema returns fileKeys in the form that the HCL parser needs.

@@ -15,7 +15,7 @@ func TestHCLInParts(t *testing.T) {
 	testutil.Costly(t)
 	const n = 2000
 	jobs := numbered(n, "job \"j#\" {\n  schedule = \"@daily\"\n  command = <<-EOT\n  echo \"{ $${A} #\n  EOT\n}\n")
-	if len(jobs) < 2*hclPartSize {
+	if len(jobs) < 2*HCLPartSize {
 		t.Fatal("the file is too short")
 	}
 	if cfg := mustLoad(t, testHost{}, goldenFile{"a.hcl", jobs}); len(cfg.Jobs) != n {

@@ -18,8 +18,8 @@ const (
 	maxHCLNumber      = 1000    // bytes
 )
 
-// hclPartSize is the number of bytes from which a part of an HCL file ends after the current statement.
-const hclPartSize = 64 << 10
+// HCLPartSize is the number of bytes from which a part of an HCL file ends after the current statement.
+const HCLPartSize = 64 << 10
 
 // hclSplitter divides an HCL file into parts that can be parsed separately, and checks the limits
 // before the library sees the text. It only has to be exact for valid files.
@@ -83,7 +83,7 @@ func (s *hclSplitter) token() {
 			s.text(start, m[1])
 		}
 	case c == '[', c == '{', c == '(':
-		if s.depth++; s.depth > maxDepth {
+		if s.depth++; s.depth > MaxDepth {
 			s.problem = diag.OneError(s.src.Position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
@@ -138,7 +138,7 @@ func (s *hclSplitter) text(start int, marker []byte) {
 			s.at++
 		case (c == '$' || c == '%') && len(rest) > 1 && rest[1] == '{':
 			// A template is an error. The text that follows is kept to report more of them.
-			s.stop = s.at + hclPartSize
+			s.stop = s.at + HCLPartSize
 			return
 		case c == '$', c == '%', c == '\n', c == '\\' && marker == nil:
 			if c != '\n' && len(rest) > 2 && rest[1] == c && rest[2] == '{' { // an escaped template

@@ -13,7 +13,7 @@ var withLongList = &HCLKey{Keys: []*HCLKey{{Name: "jobs", HCLName: "jobs", Form:
 
 func TestHCLTokenLimitAppliesPerElement(t *testing.T) {
 	text := "\ufeffjobs = [" + strings.Repeat(`{name = "a", command = "b"},`, maxHCLTokens/5) + "]"
-	if _, ds := splitHCL(&tree.Source{Text: readfile.UTF8([]byte(text))}, withLongList, hclPartSize); ds != nil {
+	if _, ds := splitHCL(&tree.Source{Text: readfile.UTF8([]byte(text))}, withLongList, HCLPartSize); ds != nil {
 		t.Error(ds)
 	}
 }
@@ -30,7 +30,7 @@ func FuzzSplitHCL(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		src := &tree.Source{Text: tree.UnixLines(readfile.UTF8([]byte(text))), Dialect: tree.HCL}
 		ends, exceeded := splitHCL(src, withLongList, 1)
-		if exceeded != nil && len(text) > maxDepth || checkText(src) != nil {
+		if exceeded != nil && len(text) > MaxDepth || CheckText(src) != nil {
 			return
 		}
 		statements := func(start, end int) int {

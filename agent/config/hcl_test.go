@@ -17,6 +17,6 @@ func TestDuplicatesInLongHCLMapping(t *testing.T) {
 		keys += fmt.Sprintf("A%d = 1\n", i)
 	}
 	src := &tree.Source{Text: []byte("a = {\n" + keys + keys + "}"), Dialect: tree.HCL}
-	_, problems := parseHCL(src, anyValue, hidesNothing)
+	_, problems := ParseHCL(src, anyValue, hidesNothing)
 	assert.Len(t, problems.Errors(), 2*scannedKeys, "each duplicate key should be an error")
 }

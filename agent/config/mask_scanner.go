@@ -48,7 +48,7 @@ func hiddenSpans(text string, d tree.Dialect) []span {
 			s.endEntry()
 		}
 		for s.skipSpace(); s.at < s.lineEnd; s.skipSpace() {
-			if len(s.levels) > 2*maxDepth || len(s.hidden) > maxValues { // The parsers reject such a file.
+			if len(s.levels) > 2*MaxDepth || len(s.hidden) > MaxValues { // The parsers reject such a file.
 				s.hide(len(text))
 				return s.hidden
 			}

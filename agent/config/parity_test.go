@@ -141,7 +141,7 @@ func TestParity(t *testing.T) {
 	count := 0
 	check := func(t *testing.T, name, text string, others []goldenFile) {
 		src := &tree.Source{Name: name, Text: []byte(text)}
-		root, problems := parseYAML(src)
+		root, problems := ParseYAML(src)
 		if root == nil || len(problems) > 0 || root.Kind != tree.Mapping {
 			return
 		}

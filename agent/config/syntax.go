@@ -11,14 +11,14 @@ import (
 // Limits of one file, far above real use. They bound the memory of a load before the file is
 // parsed.
 const (
-	maxValues = 2 << 20 // values of one file, and values that its aliases expand to
-	maxDepth  = 100     // of nesting; the schema needs six levels
+	MaxValues = 2 << 20 // values of one file, and values that its aliases expand to
+	MaxDepth  = 100     // of nesting; the schema needs six levels
 )
 
-var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", maxDepth)
+var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", MaxDepth)
 
-// checkText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
-func checkText(src *tree.Source) diag.Diagnostics {
+// CheckText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
+func CheckText(src *tree.Source) diag.Diagnostics {
 	text, valid := src.Text, src.Dialect == tree.Crontab || utf8.Valid(src.Text)
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
@@ -31,8 +31,8 @@ func checkText(src *tree.Source) diag.Diagnostics {
 	for i, c := range text {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
-			if values++; values > maxValues {
-				return diag.OneError(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
+			if values++; values > MaxValues {
+				return diag.OneError(src.Position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", MaxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
 			return diag.OneError(src.Position(i), fmt.Sprintf("control character %#x", c), "remove it")

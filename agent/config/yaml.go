@@ -19,10 +19,10 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// parseYAML reads one YAML document. It returns nil without problems for a file that
+// ParseYAML reads one YAML document. It returns nil without problems for a file that
 // holds nothing but comments.
-func parseYAML(src *tree.Source) (*tree.Node, diag.Diagnostics) {
-	if ps := checkText(src); ps != nil {
+func ParseYAML(src *tree.Source) (*tree.Node, diag.Diagnostics) {
+	if ps := CheckText(src); ps != nil {
 		return nil, ps
 	}
 	c := newYAMLConverter(src)
@@ -36,7 +36,7 @@ func parseYAML(src *tree.Source) (*tree.Node, diag.Diagnostics) {
 // document converts the only document of a text. The error is one of the YAML library.
 func (c *yamlConverter) document(text io.Reader) (*tree.Node, error) {
 	var doc, second yaml.Node
-	loader, err := yaml.NewLoader(text, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+	loader, err := yaml.NewLoader(text, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(MaxDepth))))
 	if err == nil {
 		err = loader.Load(&doc)
 	}
@@ -182,7 +182,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *tree.Node {
 		c.fail(out.Pos, "the tag "+diag.Quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
 	}
 	switch {
-	case depth >= maxDepth:
+	case depth >= MaxDepth:
 		out = c.abort(n, tooDeep)
 	case n.Kind == yaml.AliasNode:
 		return c.alias(n, depth+1)
@@ -206,13 +206,13 @@ func (c *yamlConverter) alias(n *yaml.Node, depth int) *tree.Node {
 	if a := c.anchors[n.Alias]; a != nil && a.node == nil {
 		return c.abort(n, "the alias *"+n.Value+" refers to itself")
 	}
-	if c.expanded > maxValues {
+	if c.expanded > MaxValues {
 		return &tree.Node{Pos: c.pos(n)} // already reported
 	}
 	before := c.values
 	out := c.convert(n.Alias, depth)
-	if c.expanded += c.values - before; c.expanded > maxValues {
-		return c.abort(n, "the aliases of this file expand to more than the limit of "+strconv.Itoa(maxValues)+" values")
+	if c.expanded += c.values - before; c.expanded > MaxValues {
+		return c.abort(n, "the aliases of this file expand to more than the limit of "+strconv.Itoa(MaxValues)+" values")
 	}
 	return out
 }
