@@ -77,8 +77,9 @@ var mayImport = map[string][]string{
 	"agent/config":      {"agent/config/...", "internal/jobset", "agent/pam", "scheduler/container", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
 
 	// The parts of agent/config that do not know what a job is.
-	"agent/config/tree": {},
-	"agent/config/diag": {"agent/config/tree", "election", "internal/lists", "internal/readfile"},
+	"agent/config/tree":   {},
+	"agent/config/diag":   {"agent/config/tree", "election", "internal/lists", "internal/readfile"},
+	"agent/config/syntax": {"agent/config/diag", "agent/config/tree", "internal/lazyregexp", "internal/readfile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -189,7 +190,8 @@ var testsMayImport = map[string][]string{
 	"agent":        {"ui", "test/lib/realstore", "internal/exposition", "test/lib/openapi"},
 	"agent/alarm":  {"scheduler/schedule"},
 
-	"agent/config": {"test/lib/configseeds"},
+	"agent/config":        {"test/lib/configseeds"},
+	"agent/config/syntax": {"test/lib/configseeds"},
 
 	"scheduler/history/archive": {"core"},
 	"scheduler/ledger":          {"agent/config", "agent/health", "agent/repair", "api", "scheduler"},

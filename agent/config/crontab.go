@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/agent/config/diag"
+	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -105,7 +106,7 @@ func readEntries(src *tree.Source, options Options) ([]crontabEntry, diag.Diagno
 	kind := options.Kind
 	if kind == configCrontab { // cron itself accepts any bytes
 		src.Text = blankComments(tree.UnixLines(src.Text))
-		if ps := CheckText(src); ps != nil {
+		if ps := syntax.CheckText(src); ps != nil {
 			return nil, ps, nil
 		}
 	} else if !bytes.Contains(src.Text, []byte("\n")) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config/diag"
+	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -236,7 +237,7 @@ func (r *fileReader) read(src *tree.Source) *file {
 	r.files[src.Path] = f
 	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*tree.Source) (*tree.Node, Diagnostics){tree.YAML: ParseYAML, tree.HCL: readHCL, tree.Crontab: r.crontab}
+	parsers := [...]func(*tree.Source) (*tree.Node, Diagnostics){tree.YAML: syntax.ParseYAML, tree.HCL: readHCL, tree.Crontab: r.crontab}
 	root, problems := parsers[src.Dialect](src)
 	unknown := func(e tree.Entry) bool { return fileKeys.writtenKey(e.Key) == nil }
 	if len(problems) > 0 || root != nil && (root.Kind != tree.Mapping || slices.ContainsFunc(root.Entries, unknown)) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -15,7 +16,7 @@ func TestHCLInParts(t *testing.T) {
 	testutil.Costly(t)
 	const n = 2000
 	jobs := numbered(n, "job \"j#\" {\n  schedule = \"@daily\"\n  command = <<-EOT\n  echo \"{ $${A} #\n  EOT\n}\n")
-	if len(jobs) < 2*HCLPartSize {
+	if len(jobs) < 2*syntax.HCLPartSize {
 		t.Fatal("the file is too short")
 	}
 	if cfg := mustLoad(t, testHost{}, goldenFile{"a.hcl", jobs}); len(cfg.Jobs) != n {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config/diag"
+	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
@@ -48,7 +49,7 @@ func hiddenSpans(text string, d tree.Dialect) []span {
 			s.endEntry()
 		}
 		for s.skipSpace(); s.at < s.lineEnd; s.skipSpace() {
-			if len(s.levels) > 2*MaxDepth || len(s.hidden) > MaxValues { // The parsers reject such a file.
+			if len(s.levels) > 2*syntax.MaxDepth || len(s.hidden) > syntax.MaxValues { // The parsers reject such a file.
 				s.hide(len(text))
 				return s.hidden
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/agent/config/tree"
 )
 
@@ -141,7 +142,7 @@ func TestParity(t *testing.T) {
 	count := 0
 	check := func(t *testing.T, name, text string, others []goldenFile) {
 		src := &tree.Source{Name: name, Text: []byte(text)}
-		root, problems := ParseYAML(src)
+		root, problems := syntax.ParseYAML(src)
 		if root == nil || len(problems) > 0 || root.Kind != tree.Mapping {
 			return
 		}

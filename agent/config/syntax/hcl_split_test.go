@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"strings"
@@ -20,7 +20,7 @@ func TestHCLTokenLimitAppliesPerElement(t *testing.T) {
 
 // The splitter agrees with the library: the parts of a valid file are valid, and have all its statements.
 func FuzzSplitHCL(f *testing.F) {
-	configseeds.Add(f, "testdata", ".hcl")
+	configseeds.Add(f, "../testdata", ".hcl")
 	for _, seed := range []string{
 		"a = \"\\\"$${ %%{ $$${ \\\\\"\nb = 1 # \"\n/* [\n */ c = [ // ]\n1]\n",
 		"a = <<A\r\n\"$\r\nA b\r\n\\\r\n  A \r\nb = <<-é\n$${\né\nc = 1\n",
