@@ -16,9 +16,9 @@ import (
 var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns about variables with surprising behaviour.
-func (r *crontabReader) adviseVariable(name, value string, at tree.Pos) {
+func (r *reader) adviseVariable(name, value string, at tree.Pos) {
 	switch {
-	case name == "MAILTO" && value != "" && r.Kind == configCrontab && !r.Machine.HasSendmail():
+	case name == "MAILTO" && value != "" && r.Kind == ConfigFile && !r.Machine.HasSendmail():
 		r.Out.Warn(at, "", "MAILTO has no effect on this machine, because there is no sendmail", "install sendmail, or remove the line and set onProblem in a YAML or HCL file")
 	case name == "CRON_TZ" && !r.zoned():
 		r.Out.Warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
@@ -35,13 +35,13 @@ func (r *crontabReader) adviseVariable(name, value string, at tree.Pos) {
 }
 
 // adviseEntry adds warnings and notes about surprising behaviour of an entry.
-func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
+func (r *reader) adviseEntry(job string, e *Entry) {
 	or, err := r.ParseSchedule(e.schedule, e.dayMatch)
 	if err != nil {
 		return // reported with the job
 	}
 	r.Out.InJob = job
-	if r.Kind == configCrontab {
+	if r.Kind == ConfigFile {
 		r.noteDays(e, or)
 		r.checkZone(e)
 	}
@@ -51,19 +51,19 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 }
 
 // noteDays notes that the two day fields are combined with OR, as in cron.
-func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
+func (r *reader) noteDays(e *Entry, or *schedule.Schedule) {
 	if and, err := r.ParseSchedule(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.Out.Note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
+		r.Out.Note(e.At, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; the Python program yacron2 1.2 required both to match",
 			"to require both day fields to match, write the job in a YAML or HCL file")
 	}
 }
 
 // checkZone passes an entry to Options.InUTC if its times depend on a zone that the file does not set.
-func (r *crontabReader) checkZone(e *crontabEntry) {
-	if r.InUTC == nil || e.settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
+func (r *reader) checkZone(e *Entry) {
+	if r.InUTC == nil || e.Settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
-	r.firstInUTC = cmp.Or(r.firstInUTC, e.at)
+	r.firstInUTC = cmp.Or(r.firstInUTC, e.At)
 	r.InUTC(r.firstInUTC, e.schedule+"\n"+e.command)
 }
 
@@ -81,13 +81,13 @@ func zoned(schedule string) bool {
 }
 
 // adviseTZ warns that TZ, unlike CRON_TZ, does not move the times of the entries below it.
-func (r *crontabReader) adviseTZ(e *crontabEntry) {
-	tz := e.settings.Get("TZ")
-	if tz == nil || e.settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
+func (r *reader) adviseTZ(e *Entry) {
+	tz := e.Settings.Get("TZ")
+	if tz == nil || e.Settings.Get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	zone, name := "UTC", strings.TrimPrefix(tz.Text, ":")
-	if r.Kind != configCrontab {
+	if r.Kind != ConfigFile {
 		zone = r.Machine.ZoneName()
 	}
 	if !r.Machine.IsZone(name) || name == zone || name == "Etc/UTC" && zone == "UTC" {
@@ -101,28 +101,28 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 var bsdOptions = lazyregexp.New(`^-[nqs]+$`)
 
 // adviseCommand warns of BSD cron options and of a trailing backslash.
-func (r *crontabReader) adviseCommand(e *crontabEntry) {
+func (r *reader) adviseCommand(e *Entry) {
 	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
-		r.Out.Warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
+		r.Out.Warn(e.CommandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
 			"remove it")
 	}
-	if word, _ := cutWord(e.command); r.Kind == userCrontab && isTimeField(word) {
-		r.Out.Warn(e.commandAt, "command", "cron has five time fields: "+diag.Quote(word)+" is run as the first word of the command",
+	if word, _ := cutWord(e.command); r.Kind == UserFile && isTimeField(word) {
+		r.Out.Warn(e.CommandAt, "command", "cron has five time fields: "+diag.Quote(word)+" is run as the first word of the command",
 			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
-		r.Out.Warn(e.commandAt.Moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
+		r.Out.Warn(e.CommandAt.Moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
 			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }
 
-// inputKey is the Diagnostic.Key of notes about the standard input of an entry.
-const inputKey = "input"
+// InputKey is the Diagnostic.Key of notes about the standard input of an entry.
+const InputKey = "input"
 
 // notePercentOnAlpine notes an unescaped % on Alpine, whose own cron passes the character to the shell.
-func (r *crontabReader) notePercentOnAlpine(e *crontabEntry) {
+func (r *reader) notePercentOnAlpine(e *Entry) {
 	if len(r.Machine.Glob("/etc/alpine-release")) > 0 {
-		r.Out.Note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
+		r.Out.Note(e.CommandAt, InputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
 			`write \% for a literal %`)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// looksLikeCrontab recognises a crontab by its first line that is neither blank nor a comment. Variable
+// Detect recognises a crontab by its first line that is neither blank nor a comment. Variable
 // assignments count as a match if assignments is true, and are skipped otherwise.
-func looksLikeCrontab(text []byte, assignments bool) bool {
+func Detect(text []byte, assignments bool) bool {
 	for line := range strings.Lines(string(tree.UnixLines(text))) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':

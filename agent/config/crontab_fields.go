@@ -51,7 +51,7 @@ type cronValues struct {
 // differently. A crontab in the configuration must mean the same on all machines, so only fields that are
 // rejected, and that Debian's cron and cronie read alike, are rewritten there. A backward range stays an
 // error there: it is always a mistake, and the error drops no job.
-func (r *crontabReader) translateSchedule(e *crontabEntry) {
+func (r *reader) translateSchedule(e *Entry) {
 	e.dayMatch = schedule.DayMatchOr
 	fields := strings.FieldsFunc(e.schedule, func(c rune) bool { return c == ' ' || c == '\t' })
 	if len(fields) != len(cronFields) {
@@ -62,9 +62,9 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 	for i, text := range fields {
 		v, ok := r.readField(i, text, e.command)
 		if i == cronMonthDay || i == cronWeekday {
-			both = both || text[0] == '*' || anyDay(text) && (!ok || r.Kind == configCrontab)
+			both = both || text[0] == '*' || anyDay(text) && (!ok || r.Kind == ConfigFile)
 		}
-		if !ok || !v.different || r.Kind == configCrontab && (v.backwards || r.acceptsField(i, text)) {
+		if !ok || !v.different || r.Kind == ConfigFile && (v.backwards || r.acceptsField(i, text)) {
 			continue
 		}
 		fields[i], changed = listValues(v.set), true
@@ -73,7 +73,7 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 			if v.set == 0 {
 				meaning = "matches nothing"
 			}
-			r.Out.Warn(e.at, "schedule", "as in cron, the "+cronFields[i].name+" "+diag.Quote(text)+" "+meaning+": "+v.why, v.hint)
+			r.Out.Warn(e.At, "schedule", "as in cron, the "+cronFields[i].name+" "+diag.Quote(text)+" "+meaning+": "+v.why, v.hint)
 		}
 	}
 	if !changed {
@@ -94,7 +94,7 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 }
 
 // acceptsField reports whether package schedule accepts text as field i.
-func (r *crontabReader) acceptsField(i int, text string) bool {
+func (r *reader) acceptsField(i int, text string) bool {
 	fields := slices.Repeat([]string{"*"}, len(cronFields))
 	fields[i] = text
 	_, err := r.ParseSchedule(strings.Join(fields, " "), schedule.DayMatchOr)
@@ -102,7 +102,7 @@ func (r *crontabReader) acceptsField(i int, text string) bool {
 }
 
 // readField reads field i as the machine's cron does. It returns false if cron rejects the field.
-func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok bool) {
+func (r *reader) readField(i int, text, command string) (v cronValues, ok bool) {
 	f := &cronFields[i]
 	v.different = len(text) > 512 // five such lists exceed the length of a schedule
 	for rest, more := text, true; more; rest, more = strings.CutPrefix(rest, ",") {
@@ -138,7 +138,7 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 		}
 		if rest = rest[len(item):]; rest != "" && rest[0] != ',' {
 			unfinished := step == "" && (rest[0] == '/' || rest[0] == '-' && to == "" && from != "*")
-			if r.Kind == configCrontab || r.cronie() || unfinished {
+			if r.Kind == ConfigFile || r.cronie() || unfinished {
 				return v, false
 			}
 			v.differs("Debian's cron ignores "+diag.Quote(rest), "remove that part, or write the job in a YAML or HCL file")
@@ -210,7 +210,7 @@ func (v *cronValues) addRandom(f *cronField, from, to string, seed int) bool {
 
 // seed returns the random number of an item. cronie draws a new one whenever it reads the file. A hash
 // cannot repeat or skip a firing at a reload.
-func (r *crontabReader) seed(field, item int, command string) int {
+func (r *reader) seed(field, item int, command string) int {
 	host, _ := r.Machine.Hostname() // without a name, machines only get the same times
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(strings.Join([]string{strconv.Itoa(field), strconv.Itoa(item), host, r.src.Path, command}, "\x00"))) // never fails

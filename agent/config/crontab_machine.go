@@ -30,7 +30,7 @@ type machineCrontabs struct {
 	session  []tree.Entry // variables of every job
 	pam      *pam.Service
 	sessions memo[string, run.Session] // by account
-	kind     crontabKind               // of the file being read
+	kind     Kind                      // of the file being read
 	jobs     []rawJob
 
 	readByCron bool // cron reads the path that is being read
@@ -50,9 +50,9 @@ func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
 	m.session = append(m.session, tree.TextEntry("PATH", tree.Pos{}, m.defaultPath()))
 	for _, item := range s.Value.Get("system").Elements() {
-		m.path(item, "crontabs.system", systemCrontab)
+		m.path(item, "crontabs.system", SystemFile)
 	}
-	m.path(s.Value.Get("users"), "crontabs.users", userCrontab)
+	m.path(s.Value.Get("users"), "crontabs.users", UserFile)
 	m.addJobs()
 	m.applyOverrides(s.Value.Get("overrides"))
 	m.acceptSystemdGuards()
@@ -61,7 +61,7 @@ func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts
 }
 
 // path reads the crontab or the directory at one path of the section.
-func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
+func (m *machineCrontabs) path(n *tree.Node, key string, kind Kind) {
 	if !n.Is(tree.Scalar) {
 		return
 	}
@@ -81,7 +81,7 @@ func (m *machineCrontabs) path(n *tree.Node, key string, kind crontabKind) {
 		m.Warn(n.Pos, key, "cannot read "+root+": "+reason(err), "")
 	case info.IsDir():
 		m.readDir(root, kind)
-	case kind == systemCrontab:
+	case kind == SystemFile:
 		m.readFile(root, root, kind)
 	default:
 		m.Warn(tree.InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
@@ -95,7 +95,7 @@ var packageName = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 // leftover matches the names that cronie ignores there.
 var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
-func (m *machineCrontabs) readDir(root string, kind crontabKind) {
+func (m *machineCrontabs) readDir(root string, kind Kind) {
 	names, err := m.disk.names(root)
 	if err != nil {
 		m.ignore(root, "cannot read this directory: "+reason(err), "")
@@ -103,10 +103,10 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 	for _, name := range names {
 		switch path := filepath.Join(root, name); {
 		case name == ".placeholder": // Debian's, to keep the directory
-		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
-		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
+		case kind == UserFile && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
+		case kind == SystemFile && !m.host.Debian() && leftover().MatchString(name):
 			m.Note(tree.InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
-		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
+		case kind == SystemFile && m.host.Debian() && !packageName().MatchString(name):
 			m.Note(tree.InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.readFile(path, root, kind)
@@ -115,12 +115,12 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 }
 
 // readFile loads the jobs of one crontab. A user crontab is named after its account.
-func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
+func (m *machineCrontabs) readFile(path, root string, kind Kind) {
 	m.disk.watch(path)
 	m.kind = kind
 	account := filepath.Base(path)
 	var owner *uint32
-	if kind == userCrontab {
+	if kind == UserFile {
 		as, err := m.account(account)
 		switch {
 		case as.UID != nil:
@@ -147,7 +147,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := *m.collector
 	*m.collector = *newCollector()
-	if last := bytes.LastIndexByte(text, '\n') + 1; !isComment(string(text[last:])) && m.host.Debian() {
+	if last := bytes.LastIndexByte(text, '\n') + 1; !IsComment(string(text[last:])) && m.host.Debian() {
 		m.Fail(src.Position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
@@ -167,7 +167,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 			d.Severity = Warning
 			d.Job = "" // the job has no final name yet
 			m.Add(d.At, d)
-		} else if d.File != path || d.Key == inputKey { // the other notes describe what cron does too
+		} else if d.File != path || d.Key == InputKey { // the other notes describe what cron does too
 			m.Add(d.At, d)
 		}
 	}

@@ -24,8 +24,8 @@ const crontabOutputLines = 100_000
 
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
 // user column.
-func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
-	user := cmp.Or(e.user, &tree.Node{Pos: e.commandAt, Text: owner})
+func (m *machineCrontabs) entryJob(e Entry, owner, root string) rawJob {
+	user := cmp.Or(e.User, &tree.Node{Pos: e.CommandAt, Text: owner})
 	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
 		m.Fail(user.Pos, "user", "there is no account "+diag.Quote(user.Text)+" on this machine", "")
@@ -33,10 +33,10 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	}
 	vars := m.variables(e, as)
 	_, err := m.host.localZone()
-	unnamedZone := err != nil && e.node.Get("timezone") == nil
-	set := func(key, text string) { e.node.Set(tree.TextEntry(key, e.at, text)) }
-	e.node.Set(tree.Entry{Key: "user", Pos: e.at, Value: user})
-	e.node.Set(tree.Entry{Key: "environment", Pos: e.at, Value: tree.PairsOf(vars)})
+	unnamedZone := err != nil && e.Node.Get("timezone") == nil
+	set := func(key, text string) { e.Node.Set(tree.TextEntry(key, e.At, text)) }
+	e.Node.Set(tree.Entry{Key: "user", Pos: e.At, Value: user})
+	e.Node.Set(tree.Entry{Key: "environment", Pos: e.At, Value: tree.PairsOf(vars)})
 	set("clusterPolicy", jobspec.PolicyLocal)
 	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
 	set("captureStdout", "true")
@@ -46,12 +46,12 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	if home := vars.Str("HOME"); filepath.IsAbs(home) {
 		set("workingDirectory", home)
 	}
-	raw := rawJob{own: e.node, inheritsNothing: true}
+	raw := rawJob{own: e.Node, inheritsNothing: true}
 	job := m.build(&raw)
 	if unnamedZone {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
-	job.Crontab = &jobspec.Crontab{Root: root, Input: e.input, ReadByCron: m.readByCron}
+	job.Crontab = &jobspec.Crontab{Root: root, Input: e.Input, ReadByCron: m.readByCron}
 	if lookupErr == nil { // Otherwise build has disabled the job.
 		m.addSession(job.Crontab, as, user)
 	}
@@ -64,17 +64,17 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 
 // variables returns the environment of a job as a mapping: the session's variables, cron's, then the
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
-func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *tree.Node {
-	v := func(name, value string) tree.Entry { return tree.TextEntry(name, e.at, value) }
+func (m *machineCrontabs) variables(e Entry, as jobspec.RunAs) *tree.Node {
+	v := func(name, value string) tree.Entry { return tree.TextEntry(name, e.At, value) }
 	cron := []tree.Entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
-	vars := slices.Concat(m.session, cron, e.variables.Entries, []tree.Entry{v("LOGNAME", as.Login)})
+	vars := slices.Concat(m.session, cron, e.Variables.Entries, []tree.Entry{v("LOGNAME", as.Login)})
 	if !m.host.Debian() {
 		vars = append(vars, v("USER", as.Login))
 	}
 	for i, old := range vars {
 		vars[i] = v(old.Key, old.Value.Text) // the entry is the origin of all of them
 	}
-	return tree.MappingOf(e.at, tree.LastEntries(vars)...)
+	return tree.MappingOf(e.At, tree.LastEntries(vars)...)
 }
 
 // ubuntu matches /etc/os-release of Ubuntu and its descendants, and oldUbuntu that of releases to 20.04.

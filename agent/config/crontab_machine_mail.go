@@ -17,7 +17,7 @@ var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment, and server
 // is CronMail.Server.
-func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
+func (jr *jobReader) mailHooks(e Entry, vars *tree.Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
 	to := jr.address(vars, "MAILTO")
 	if vars.Get("MAILTO") == nil {
 		to = as.Login
@@ -28,7 +28,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunA
 	mail := &report.CronMail{
 		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
 		ContentType: vars.Str("CONTENT_TYPE"), TransferEncoding: vars.Str("CONTENT_TRANSFER_ENCODING"),
-		Server: server, OnlyNonzeroExit: e.quiet,
+		Server: server, OnlyNonzeroExit: e.Quiet,
 	}
 	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
 		if value := vars.Get(name); value != nil {
@@ -42,7 +42,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunA
 			if to != vars.Str("MAILTO") {
 				shown = vars.Str("MAILTO") // the value of a variable may be secret
 			}
-			jr.Warn(cmp.Or(e.variables.Get("MAILTO"), e.node).Pos, "", "MAILTO contains "+diag.Quote(shown)+", which is not an address: the output of this crontab is not mailed",
+			jr.Warn(cmp.Or(e.Variables.Get("MAILTO"), e.Node).Pos, "", "MAILTO contains "+diag.Quote(shown)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}
@@ -51,7 +51,7 @@ func (jr *jobReader) mailHooks(e crontabEntry, vars *tree.Node, as *jobspec.RunA
 	if from := strings.TrimSpace(jr.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
 		mail.From = from
 	} else if from != "" {
-		jr.Warn(cmp.Or(e.variables.Get("MAILFROM"), e.node).Pos, "", "MAILFROM is "+diag.Quote(vars.Str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
+		jr.Warn(cmp.Or(e.Variables.Get("MAILFROM"), e.Node).Pos, "", "MAILFROM is "+diag.Quote(vars.Str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
 	}
 	return &report.Hooks{CronMail: mail}
 }
@@ -63,7 +63,7 @@ func (b *jobBuilder) mailCopiedEntry() {
 	if !isMailed {
 		return
 	}
-	b.job.OnFailure = b.mailHooks(e, e.variables, cmp.Or(b.job.RunAs, new(jobspec.RunAs)), nil)
+	b.job.OnFailure = b.mailHooks(e, e.Variables, cmp.Or(b.job.RunAs, new(jobspec.RunAs)), nil)
 	b.job.OnSuccess = b.job.OnFailure
 	b.job.KeepStdout = b.job.KeepStdout || b.job.OnFailure != nil
 }

@@ -50,7 +50,7 @@ func (m *machineCrontabs) sessionVariables() (vars []tree.Entry) {
 		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if variable, value, _ := cutAssignment(line); variable != "" {
+			if variable, value, _ := CutAssignment(line); variable != "" {
 				vars = append(vars, tree.TextEntry(variable, tree.Pos{}, strings.Trim(value, `"'`)))
 			}
 		}
@@ -60,7 +60,7 @@ func (m *machineCrontabs) sessionVariables() (vars []tree.Entry) {
 
 // addSession gives a job what PAM gives it under cron. user is where its account is named.
 func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *tree.Node) {
-	if !m.host.Debian() && m.kind == systemCrontab && *as.UID == 0 {
+	if !m.host.Debian() && m.kind == SystemFile && *as.UID == 0 {
 		return // cronie does not use PAM for these
 	}
 	c.Session, _ = m.sessions.get(as.Login, func(string) (run.Session, error) {

@@ -123,7 +123,7 @@ func TestRefusedCrontabs(t *testing.T) {
 		{"no account at all", "* * * * * /bin/x y\n", nil, "has no user column", "cron.d/bad"},
 		{"an error", "61 * * * * alice x\n" + good, nil, "cannot be read", "cron.d/bad"},
 		{"no newline at the end", strings.TrimSpace(good), nil, "does not end with a newline", "cron.d/bad"},
-		{"too many variables", variables.String() + strings.Repeat(good, crontabMaxInherited/100+1), nil, "more than 200000 variables", "users/alice"},
+		{"too many variables", variables.String() + strings.Repeat(good, MaxInherited/100+1), nil, "more than 200000 variables", "users/alice"},
 		{"too long", strings.Repeat("\n", crontabMaxLines+1), nil, "10000 lines", "cron.d/bad"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

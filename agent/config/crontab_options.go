@@ -8,7 +8,7 @@ import (
 
 // Options says how a crontab is read. All fields except InUTC are required.
 type Options struct {
-	Kind    crontabKind
+	Kind    Kind
 	Machine Machine
 	Out     *diag.Collector // gets the warnings and notes
 

@@ -13,35 +13,35 @@ import (
 
 // parseCrontab reads a crontab among the files of the configuration.
 func (jr *jobReader) parseCrontab(src *tree.Source) (*tree.Node, Diagnostics) {
-	jobs, problems := jr.readCrontab(src, configCrontab)
+	jobs, problems := jr.readCrontab(src, ConfigFile)
 	items := &tree.Node{Kind: tree.List, Pos: tree.Pos{Src: src, Line: 1, Column: 1}}
 	for i, j := range jobs {
-		if i > 0 && j.environment == jobs[i-1].environment {
-			repeated := *j.environment
+		if i > 0 && j.Environment == jobs[i-1].Environment {
+			repeated := *j.Environment
 			repeated.Repeated = true
-			j.node.Find("environment").Value = &repeated
+			j.Node.Find("environment").Value = &repeated
 		}
-		if j.settings.Str("MAILTO") != "" {
-			jr.mailedEntries[j.node.Pos] = j
+		if j.Settings.Str("MAILTO") != "" {
+			jr.mailedEntries[j.Node.Pos] = j
 		}
-		items.Items = append(items.Items, j.node)
+		items.Items = append(items.Items, j.Node)
 	}
 	return tree.MappingOf(items.Pos, tree.Entry{Key: "jobs", Pos: items.Pos, Value: items}), problems
 }
 
 // readCrontab reads the entries of one crontab by the rules of this machine.
-func (jr *jobReader) readCrontab(src *tree.Source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+func (jr *jobReader) readCrontab(src *tree.Source, kind Kind) ([]Entry, Diagnostics) {
 	options := Options{
 		Kind: kind, Machine: cronHost{jr.host}, Out: &jr.Collector, MaxEntries: MaxJobs, ParseSchedule: jr.schedules.parse,
 		JobName: func(line int) string { return machineJobName(src.Path, strconv.Itoa(line)) },
 	}
-	if kind == configCrontab {
+	if kind == ConfigFile {
 		options.JobName = func(line int) string { return filepath.Base(src.Path) + ":" + strconv.Itoa(line) }
 		if zone := jr.host.zoneOtherThanUTC(); zone != "" {
 			options.InUTC = func(first tree.Pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
 		}
 	}
-	entries, problems, err := readEntries(src, options)
+	entries, problems, err := Read(src, options)
 	if errors.Is(err, ErrTooManyEntries) {
 		jr.exceeded(src, tooManyJobs)
 	}

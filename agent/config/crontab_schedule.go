@@ -28,24 +28,24 @@ var likeTimeField = lazyregexp.New(`(?i)^(?:[0-9*?~]|(?:` + timeNames + `|l|lw)(
 var letters = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
 
 // beginsCommand reports whether cron accepts a word after the schedule that looks like a time field.
-func (r *crontabReader) beginsCommand(word string) bool {
-	return r.Kind == userCrontab && word[0] != '*' || r.Kind == systemCrontab && r.Machine.IsLogin(word)
+func (r *reader) beginsCommand(word string) bool {
+	return r.Kind == UserFile && word[0] != '*' || r.Kind == SystemFile && r.Machine.IsLogin(word)
 }
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
 // nothing after the first word that is not a time field: commands may hold passwords.
-func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest string, ok bool) {
+func (r *reader) cutSchedule(text string, at tree.Pos) (schedule, rest string, ok bool) {
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)
 		if word, _ := cutWord(rest); isTimeField(word) && !r.beginsCommand(word) {
 			r.fail(at, schedule+" cannot be followed by a time field", "remove one of the two")
 			return "", "", false
 		}
-		if slices.Contains(crontabNicknames, schedule) {
+		if slices.Contains(nicknames, schedule) {
 			return schedule, rest, true
 		}
-		hint := "the nicknames are " + diag.OrList(crontabNicknames)
-		if near := diag.Nearest(schedule, crontabNicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
+		hint := "the nicknames are " + diag.OrList(nicknames)
+		if near := diag.Nearest(schedule, nicknames); near != "" && len(schedule) <= len(near)+1 { // @biweekly is not a typing error.
 			hint = "did you mean " + near + "?"
 		}
 		if schedule == "@every" {
@@ -68,7 +68,7 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		p := diag.ErrorAt(at, "expected five time fields, found "+strconv.Itoa(fields), "")
 		if fields == 0 {
 			p.Hint = "a variable is NAME=value, without export"
-			p.HideLine = variableAt(text) == len(text) // perhaps a variable in an unknown form
+			p.HideLine = VariableAt(text) == len(text) // perhaps a variable in an unknown form
 		}
 		r.problems = append(r.problems, p)
 		return "", "", false
@@ -84,9 +84,9 @@ func (r *crontabReader) cutSchedule(text string, at tree.Pos) (schedule, rest st
 		}
 	}
 	switch {
-	case more == 0, more == 2 && r.Kind == configCrontab:
+	case more == 0, more == 2 && r.Kind == ConfigFile:
 		return strings.TrimRight(text[:len(text)-len(rest)], " \t"), rest, true
-	case r.Kind != configCrontab:
+	case r.Kind != ConfigFile:
 		r.fail(at, strconv.Itoa(5+more)+" time fields: cron has five", "for seconds or a year, write the job in a YAML or HCL file")
 	default:
 		r.fail(at, strconv.Itoa(5+more)+" time fields: a crontab has five, or seven that begin with the seconds and end with the year",

@@ -6,9 +6,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
-// shownEntry returns how much of a crontab's line messages may show: the schedule, and the
+// ShownEntry returns how much of a crontab's line messages may show: the schedule, and the
 // word after it if that can only be a program or an account. Commands may hold passwords.
-func shownEntry(line string) string {
+func ShownEntry(line string) string {
 	begin := strings.TrimLeft(line, " \t-")
 	rest := begin
 	if strings.HasPrefix(rest, "@") {
@@ -39,9 +39,9 @@ var plainWords = lazyregexp.New(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
 // setenv matches a crontab line that sets a variable in the syntax of a shell.
 var setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
 
-// variableAt returns the offset of the value if a crontab line looks like an assignment, otherwise the
+// VariableAt returns the offset of the value if a crontab line looks like an assignment, otherwise the
 // line's length. A separator after five time fields or a nickname is part of a command.
-func variableAt(text string) int {
+func VariableAt(text string) int {
 	if loc := setenv().FindStringIndex(text); loc != nil {
 		return loc[1]
 	}

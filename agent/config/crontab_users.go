@@ -41,7 +41,7 @@ const (
 
 // detectUsers detects a user column, as in /etc/crontab. The text takes precedence over local
 // accounts, so that all nodes of a cluster read the file alike.
-func (r *crontabReader) detectUsers() {
+func (r *reader) detectUsers() {
 	var found [aUser + 1]int
 	for i := range r.entries {
 		e := &r.entries[i]
@@ -52,22 +52,22 @@ func (r *crontabReader) detectUsers() {
 	case found[aUser]+found[maybeUser] == 0:
 	case found[aProgram] == 0:
 		if found[aUser] == 0 {
-			e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first == maybeUser })]
+			e := &r.entries[slices.IndexFunc(r.entries, func(e Entry) bool { return e.first == maybeUser })]
 			word, _ := cutWord(e.command)
-			r.Out.Note(e.commandAt, "user", diag.Quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
+			r.Out.Note(e.CommandAt, "user", diag.Quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
 				"if it is a program, write its absolute path")
 		}
 		r.takeUsers(aProgram)
 	case found[aUser] == 0: // some entries certainly have no user column, so assume that none has
 		for _, e := range r.entries {
 			if word, _ := cutWord(e.command); e.first == maybeUser {
-				r.Out.Note(e.commandAt, "command", diag.Quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
+				r.Out.Note(e.CommandAt, "command", diag.Quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}
 	default:
-		e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first < maybeUser })]
-		r.Out.Warn(e.commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
+		e := &r.entries[slices.IndexFunc(r.entries, func(e Entry) bool { return e.first < maybeUser })]
+		r.Out.Warn(e.CommandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
 			"write the account between the time fields and the command in all entries, or in none")
 		r.takeUsers(maybeUser)
 	}
@@ -78,9 +78,9 @@ func (r *crontabReader) detectUsers() {
 
 // adviseAmbiguousWord reports an entry whose first word is run as a program, although an account has the same name. It
 // warns if the next word can only be the beginning of a command.
-func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
+func (r *reader) adviseAmbiguousWord(e *Entry) {
 	word, rest := cutWord(e.command)
-	if e.user != nil || e.first != maybeProgram || !r.mayBeProgram(e, word) {
+	if e.User != nil || e.first != maybeProgram || !r.mayBeProgram(e, word) {
 		return
 	}
 	const hint = "for the account, write the job in a YAML or HCL file with the key user; for the program, write its absolute path"
@@ -89,21 +89,21 @@ func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
 	commandFollows := next == "cd" || next == "[" || next == "[["
 	switch {
 	case commandFollows && r.Machine.IsLogin(word):
-		r.Out.Warn(e.commandAt, "user", message, hint)
+		r.Out.Warn(e.CommandAt, "user", message, hint)
 	case r.Machine.IsLocalLogin(word): // Most entries get here, and must not wait for a directory.
-		r.Out.Note(e.commandAt, "user", message, hint)
+		r.Out.Note(e.CommandAt, "user", message, hint)
 	}
 }
 
 // firstWord classifies the first word of an entry's command.
-func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
+func (r *reader) firstWord(e *Entry) firstWord {
 	word, rest := cutWord(e.command)
 	if onlyUser().MatchString(word) {
 		return aUser
 	}
-	shell := e.settings.Get("SHELL")
+	shell := e.Settings.Get("SHELL")
 	if !userName().MatchString(word) || shellWord().MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
-		shell != nil && shell.Text != "" && !isPOSIXShell(shell.Text) || e.settings.Get("BASH_ENV") != nil || e.settings.Get("ENV") != nil {
+		shell != nil && shell.Text != "" && !isPOSIXShell(shell.Text) || e.Settings.Get("BASH_ENV") != nil || e.Settings.Get("ENV") != nil {
 		return aProgram
 	}
 	if r.mayBeProgram(e, word) {
@@ -127,13 +127,13 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 var programPath = lazyregexp.New(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
 
 // mayBeProgram is like isProgram, but also accepts common programs that this machine lacks.
-func (r *crontabReader) mayBeProgram(e *crontabEntry, word string) bool {
+func (r *reader) mayBeProgram(e *Entry, word string) bool {
 	return r.isProgram(e, word) || wrapperProgram().MatchString(word)
 }
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
-func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
-	for _, dir := range filepath.SplitList(e.settings.Str("PATH")) {
+func (r *reader) isProgram(e *Entry, word string) bool {
+	for _, dir := range filepath.SplitList(e.Settings.Str("PATH")) {
 		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.Machine.Executable(filepath.Join(dir, word)) {
 			return true
 		}
@@ -142,20 +142,20 @@ func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
 }
 
 // takeUsers splits the user column off the entries whose first word is at least as likely an account as least.
-func (r *crontabReader) takeUsers(least firstWord) {
+func (r *reader) takeUsers(least firstWord) {
 	kept := r.entries[:0]
 	for _, e := range r.entries {
 		word, rest := cutWord(e.command)
 		switch {
 		case e.first < least:
 			kept = append(kept, e)
-		case !userName().MatchString(word) && !(r.Kind == systemCrontab && r.Machine.IsLogin(word)):
-			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
+		case !userName().MatchString(word) && !(r.Kind == SystemFile && r.Machine.IsLogin(word)):
+			r.fail(e.CommandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
-			r.noCommand(e.commandAt, diag.Quote(word)+" is read as the account: write five time fields, the account and the command")
+			r.noCommand(e.CommandAt, diag.Quote(word)+" is read as the account: write five time fields, the account and the command")
 		default:
-			e.user = &tree.Node{Pos: e.commandAt, Text: word}
-			e.commandAt = e.commandAt.Moved(len(e.command) - len(rest))
+			e.User = &tree.Node{Pos: e.CommandAt, Text: word}
+			e.CommandAt = e.CommandAt.Moved(len(e.command) - len(rest))
 			e.command = rest
 			kept = append(kept, e)
 		}

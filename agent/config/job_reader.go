@@ -40,7 +40,7 @@ type jobReader struct {
 	earlierEnvFiles  map[string]envFile     // of Sources.Previous, by path
 	outdatedEnvFiles map[string]fileProblem // see reportOutdatedEnvFiles
 
-	mailedEntries map[tree.Pos]crontabEntry // see mailCopiedEntry
+	mailedEntries map[tree.Pos]Entry // see mailCopiedEntry
 
 	shipper        *shipper
 	sets           memo[shippedSet, *jobfiles.Set]

@@ -15,7 +15,7 @@ func languageOf(name string, text []byte) tree.Dialect {
 	switch ext := strings.ToLower(filepath.Ext(name)); {
 	case ext == ".hcl":
 		return tree.HCL
-	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && looksLikeCrontab(text, true):
+	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && Detect(text, true):
 		return tree.Crontab
 	}
 	return tree.YAML

@@ -155,7 +155,7 @@ func newLoader(sources Sources) *loader {
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, starting: sources.Starting,
 		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*tree.Node]bool{}, checkedLimits: map[string]bool{},
-		mailedEntries: map[tree.Pos]crontabEntry{}, outdatedEnvFiles: map[string]fileProblem{},
+		mailedEntries: map[tree.Pos]Entry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*tree.Node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}

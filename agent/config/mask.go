@@ -113,11 +113,11 @@ func maskedLine(s *tree.Source, line, caret int) ([]rune, int) {
 	text := s.Line(line)
 	var spans []span
 	if s.Dialect == tree.Crontab {
-		if short := shownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
+		if short := ShownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
 			text = short
 			caret = min(caret, utf8.RuneCountInString(short)-1)
 		}
-		if from := variableAt(text); from < len(text) {
+		if from := VariableAt(text); from < len(text) {
 			spans = append(spans, span{from, len(text)})
 		}
 		return maskSpans(text, spans, caret)
