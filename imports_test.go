@@ -77,9 +77,10 @@ var mayImport = map[string][]string{
 	"agent/config":      {"agent/config/...", "internal/jobset", "agent/pam", "scheduler/container", "scheduler/history", "scheduler/jobfiles", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile", "internal/shelltext", "internal/version"},
 
 	// The parts of agent/config that do not know what a job is.
-	"agent/config/tree":   {},
-	"agent/config/diag":   {"agent/config/tree", "election", "internal/lists", "internal/readfile"},
-	"agent/config/syntax": {"agent/config/diag", "agent/config/tree", "internal/lazyregexp", "internal/readfile"},
+	"agent/config/tree":    {},
+	"agent/config/diag":    {"agent/config/tree", "election", "internal/lists", "internal/readfile"},
+	"agent/config/syntax":  {"agent/config/diag", "agent/config/tree", "internal/lazyregexp", "internal/readfile"},
+	"agent/config/crontab": {"agent/config/diag", "agent/config/syntax", "agent/config/tree", "internal/lazyregexp", "scheduler/schedule"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/agent/pam"
@@ -30,7 +31,7 @@ type machineCrontabs struct {
 	session  []tree.Entry // variables of every job
 	pam      *pam.Service
 	sessions memo[string, run.Session] // by account
-	kind     Kind                      // of the file being read
+	kind     crontab.Kind              // of the file being read
 	jobs     []rawJob
 
 	readByCron bool // cron reads the path that is being read
@@ -50,9 +51,9 @@ func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
 	m.session = append(m.session, tree.TextEntry("PATH", tree.Pos{}, m.defaultPath()))
 	for _, item := range s.Value.Get("system").Elements() {
-		m.path(item, "crontabs.system", SystemFile)
+		m.path(item, "crontabs.system", crontab.SystemFile)
 	}
-	m.path(s.Value.Get("users"), "crontabs.users", UserFile)
+	m.path(s.Value.Get("users"), "crontabs.users", crontab.UserFile)
 	m.addJobs()
 	m.applyOverrides(s.Value.Get("overrides"))
 	m.acceptSystemdGuards()
@@ -61,7 +62,7 @@ func (jr *jobReader) crontabs(s *tree.Entry, defaults *tree.Node, formerAccounts
 }
 
 // path reads the crontab or the directory at one path of the section.
-func (m *machineCrontabs) path(n *tree.Node, key string, kind Kind) {
+func (m *machineCrontabs) path(n *tree.Node, key string, kind crontab.Kind) {
 	if !n.Is(tree.Scalar) {
 		return
 	}
@@ -81,7 +82,7 @@ func (m *machineCrontabs) path(n *tree.Node, key string, kind Kind) {
 		m.Warn(n.Pos, key, "cannot read "+root+": "+reason(err), "")
 	case info.IsDir():
 		m.readDir(root, kind)
-	case kind == SystemFile:
+	case kind == crontab.SystemFile:
 		m.readFile(root, root, kind)
 	default:
 		m.Warn(tree.InFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
@@ -95,7 +96,7 @@ var packageName = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 // leftover matches the names that cronie ignores there.
 var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
-func (m *machineCrontabs) readDir(root string, kind Kind) {
+func (m *machineCrontabs) readDir(root string, kind crontab.Kind) {
 	names, err := m.disk.names(root)
 	if err != nil {
 		m.ignore(root, "cannot read this directory: "+reason(err), "")
@@ -103,10 +104,10 @@ func (m *machineCrontabs) readDir(root string, kind Kind) {
 	for _, name := range names {
 		switch path := filepath.Join(root, name); {
 		case name == ".placeholder": // Debian's, to keep the directory
-		case kind == UserFile && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
-		case kind == SystemFile && !m.host.Debian() && leftover().MatchString(name):
+		case kind == crontab.UserFile && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
+		case kind == crontab.SystemFile && !m.host.Debian() && leftover().MatchString(name):
 			m.Note(tree.InFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
-		case kind == SystemFile && m.host.Debian() && !packageName().MatchString(name):
+		case kind == crontab.SystemFile && m.host.Debian() && !packageName().MatchString(name):
 			m.Note(tree.InFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.readFile(path, root, kind)
@@ -115,12 +116,12 @@ func (m *machineCrontabs) readDir(root string, kind Kind) {
 }
 
 // readFile loads the jobs of one crontab. A user crontab is named after its account.
-func (m *machineCrontabs) readFile(path, root string, kind Kind) {
+func (m *machineCrontabs) readFile(path, root string, kind crontab.Kind) {
 	m.disk.watch(path)
 	m.kind = kind
 	account := filepath.Base(path)
 	var owner *uint32
-	if kind == UserFile {
+	if kind == crontab.UserFile {
 		as, err := m.account(account)
 		switch {
 		case as.UID != nil:
@@ -147,7 +148,7 @@ func (m *machineCrontabs) readFile(path, root string, kind Kind) {
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := *m.collector
 	*m.collector = *newCollector()
-	if last := bytes.LastIndexByte(text, '\n') + 1; !IsComment(string(text[last:])) && m.host.Debian() {
+	if last := bytes.LastIndexByte(text, '\n') + 1; !crontab.IsComment(string(text[last:])) && m.host.Debian() {
 		m.Fail(src.Position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
@@ -167,7 +168,7 @@ func (m *machineCrontabs) readFile(path, root string, kind Kind) {
 			d.Severity = Warning
 			d.Job = "" // the job has no final name yet
 			m.Add(d.At, d)
-		} else if d.File != path || d.Key == InputKey { // the other notes describe what cron does too
+		} else if d.File != path || d.Key == crontab.InputKey { // the other notes describe what cron does too
 			m.Add(d.At, d)
 		}
 	}

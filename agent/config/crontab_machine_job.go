@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
@@ -24,7 +25,7 @@ const crontabOutputLines = 100_000
 
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
 // user column.
-func (m *machineCrontabs) entryJob(e Entry, owner, root string) rawJob {
+func (m *machineCrontabs) entryJob(e crontab.Entry, owner, root string) rawJob {
 	user := cmp.Or(e.User, &tree.Node{Pos: e.CommandAt, Text: owner})
 	as, lookupErr := m.account(user.Text)
 	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
@@ -64,7 +65,7 @@ func (m *machineCrontabs) entryJob(e Entry, owner, root string) rawJob {
 
 // variables returns the environment of a job as a mapping: the session's variables, cron's, then the
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
-func (m *machineCrontabs) variables(e Entry, as jobspec.RunAs) *tree.Node {
+func (m *machineCrontabs) variables(e crontab.Entry, as jobspec.RunAs) *tree.Node {
 	v := func(name, value string) tree.Entry { return tree.TextEntry(name, e.At, value) }
 	cron := []tree.Entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
 	vars := slices.Concat(m.session, cron, e.Variables.Entries, []tree.Entry{v("LOGNAME", as.Login)})

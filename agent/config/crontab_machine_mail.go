@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -17,7 +18,7 @@ var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment, and server
 // is CronMail.Server.
-func (jr *jobReader) mailHooks(e Entry, vars *tree.Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
+func (jr *jobReader) mailHooks(e crontab.Entry, vars *tree.Node, as *jobspec.RunAs, server *report.Mail) *report.Hooks {
 	to := jr.address(vars, "MAILTO")
 	if vars.Get("MAILTO") == nil {
 		to = as.Login

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -50,7 +51,7 @@ func (m *machineCrontabs) sessionVariables() (vars []tree.Entry) {
 		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if variable, value, _ := CutAssignment(line); variable != "" {
+			if variable, value, _ := crontab.CutAssignment(line); variable != "" {
 				vars = append(vars, tree.TextEntry(variable, tree.Pos{}, strings.Trim(value, `"'`)))
 			}
 		}
@@ -60,7 +61,7 @@ func (m *machineCrontabs) sessionVariables() (vars []tree.Entry) {
 
 // addSession gives a job what PAM gives it under cron. user is where its account is named.
 func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *tree.Node) {
-	if !m.host.Debian() && m.kind == SystemFile && *as.UID == 0 {
+	if !m.host.Debian() && m.kind == crontab.SystemFile && *as.UID == 0 {
 		return // cronie does not use PAM for these
 	}
 	c.Session, _ = m.sessions.get(as.Login, func(string) (run.Session, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -123,7 +124,7 @@ func TestRefusedCrontabs(t *testing.T) {
 		{"no account at all", "* * * * * /bin/x y\n", nil, "has no user column", "cron.d/bad"},
 		{"an error", "61 * * * * alice x\n" + good, nil, "cannot be read", "cron.d/bad"},
 		{"no newline at the end", strings.TrimSpace(good), nil, "does not end with a newline", "cron.d/bad"},
-		{"too many variables", variables.String() + strings.Repeat(good, MaxInherited/100+1), nil, "more than 200000 variables", "users/alice"},
+		{"too many variables", variables.String() + strings.Repeat(good, crontab.MaxInherited/100+1), nil, "more than 200000 variables", "users/alice"},
 		{"too long", strings.Repeat("\n", crontabMaxLines+1), nil, "10000 lines", "cron.d/bad"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

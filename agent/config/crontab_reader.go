@@ -7,13 +7,14 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // parseCrontab reads a crontab among the files of the configuration.
 func (jr *jobReader) parseCrontab(src *tree.Source) (*tree.Node, Diagnostics) {
-	jobs, problems := jr.readCrontab(src, ConfigFile)
+	jobs, problems := jr.readCrontab(src, crontab.ConfigFile)
 	items := &tree.Node{Kind: tree.List, Pos: tree.Pos{Src: src, Line: 1, Column: 1}}
 	for i, j := range jobs {
 		if i > 0 && j.Environment == jobs[i-1].Environment {
@@ -30,19 +31,19 @@ func (jr *jobReader) parseCrontab(src *tree.Source) (*tree.Node, Diagnostics) {
 }
 
 // readCrontab reads the entries of one crontab by the rules of this machine.
-func (jr *jobReader) readCrontab(src *tree.Source, kind Kind) ([]Entry, Diagnostics) {
-	options := Options{
+func (jr *jobReader) readCrontab(src *tree.Source, kind crontab.Kind) ([]crontab.Entry, Diagnostics) {
+	options := crontab.Options{
 		Kind: kind, Machine: cronHost{jr.host}, Out: &jr.Collector, MaxEntries: MaxJobs, ParseSchedule: jr.schedules.parse,
 		JobName: func(line int) string { return machineJobName(src.Path, strconv.Itoa(line)) },
 	}
-	if kind == ConfigFile {
+	if kind == crontab.ConfigFile {
 		options.JobName = func(line int) string { return filepath.Base(src.Path) + ":" + strconv.Itoa(line) }
 		if zone := jr.host.zoneOtherThanUTC(); zone != "" {
 			options.InUTC = func(first tree.Pos, entry string) { jr.markEntryInUTC(first, entry, zone) }
 		}
 	}
-	entries, problems, err := Read(src, options)
-	if errors.Is(err, ErrTooManyEntries) {
+	entries, problems, err := crontab.Read(src, options)
+	if errors.Is(err, crontab.ErrTooManyEntries) {
 		jr.exceeded(src, tooManyJobs)
 	}
 	return entries, problems

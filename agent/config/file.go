@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/syntax"
 	"github.com/yacron2/yacron2/agent/config/tree"
@@ -104,7 +105,7 @@ func (r *fileReader) configNames(dir string) (loaded []string) {
 		case isConfigName(strings.ToLower(name)):
 			r.skipped = append(r.skipped, skippedFile{path, "this file is not read: the extension must be lower case", ""})
 		case filepath.Ext(name) == "":
-			if text, err := readfile.Regular(path, 64<<10); err == nil && Detect(readfile.UTF8(text), false) {
+			if text, err := readfile.Regular(path, 64<<10); err == nil && crontab.Detect(readfile.UTF8(text), false) {
 				r.skipped = append(r.skipped, skippedFile{path, "this file looks like a crontab, and is not read", "rename it to end in .crontab"})
 			}
 		}

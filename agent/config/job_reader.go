@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/election"
@@ -40,7 +41,7 @@ type jobReader struct {
 	earlierEnvFiles  map[string]envFile     // of Sources.Previous, by path
 	outdatedEnvFiles map[string]fileProblem // see reportOutdatedEnvFiles
 
-	mailedEntries map[tree.Pos]Entry // see mailCopiedEntry
+	mailedEntries map[tree.Pos]crontab.Entry // see mailCopiedEntry
 
 	shipper        *shipper
 	sets           memo[shippedSet, *jobfiles.Set]

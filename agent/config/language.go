@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -15,7 +16,7 @@ func languageOf(name string, text []byte) tree.Dialect {
 	switch ext := strings.ToLower(filepath.Ext(name)); {
 	case ext == ".hcl":
 		return tree.HCL
-	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && Detect(text, true):
+	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && crontab.Detect(text, true):
 		return tree.Crontab
 	}
 	return tree.YAML

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -155,7 +156,7 @@ func newLoader(sources Sources) *loader {
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, starting: sources.Starting,
 		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*tree.Node]bool{}, checkedLimits: map[string]bool{},
-		mailedEntries: map[tree.Pos]Entry{}, outdatedEnvFiles: map[string]fileProblem{},
+		mailedEntries: map[tree.Pos]crontab.Entry{}, outdatedEnvFiles: map[string]fileProblem{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*tree.Node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/config/crontab"
 	"github.com/yacron2/yacron2/agent/config/diag"
 	"github.com/yacron2/yacron2/agent/config/tree"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -113,11 +114,11 @@ func maskedLine(s *tree.Source, line, caret int) ([]rune, int) {
 	text := s.Line(line)
 	var spans []span
 	if s.Dialect == tree.Crontab {
-		if short := ShownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
+		if short := crontab.ShownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
 			text = short
 			caret = min(caret, utf8.RuneCountInString(short)-1)
 		}
-		if from := VariableAt(text); from < len(text) {
+		if from := crontab.VariableAt(text); from < len(text) {
 			spans = append(spans, span{from, len(text)})
 		}
 		return maskSpans(text, spans, caret)

@@ -1,4 +1,4 @@
-package config
+package crontab
 
 import (
 	"github.com/yacron2/yacron2/agent/config/diag"
