@@ -33,7 +33,7 @@ PARALLEL    ?= 4
 # These start no goroutine, and their property tests would take minutes.
 UNRACED_PKGS := ./core/... ./election ./test/simulation
 # The loader starts no goroutine either. Its tests of huge files take minutes, and the detector falsifies their allocations.
-UNRACED_PKGS += ./agent/config
+UNRACED_PKGS += ./agent/config/...
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim ./test/releases
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.

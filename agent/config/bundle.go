@@ -122,7 +122,7 @@ func (r *fileReader) bundle(b *Bundle) (files []*file) {
 	return files
 }
 
-// bundledPath begins source.path of a file in a Bundle. No path on a disk does.
+// bundledPath begins Source.Path of a file in a Bundle. No path on a disk does.
 const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.

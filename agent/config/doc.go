@@ -9,6 +9,15 @@
 // only then is it converted to typed values. Each rule therefore exists once for all three formats, and each problem
 // has a file, a line and a column.
 //
+// # Packages
+//
+// The packages below this one do not import it, and know neither the table of keys nor the type of a job:
+//
+//	tree      the tree and its positions
+//	diag      collects and prints problems
+//	syntax    the YAML and HCL parsers
+//	crontab   the crontab parser
+//
 // # Files
 //
 // The steps of a load, in order:
@@ -17,15 +26,17 @@
 //	file.go, include*.go       read files and directories, and follow includes
 //	disk.go, host*.go          access to the file system and the machine, with permission checks
 //	memory.go                  rejects files that would exhaust the memory
-//	syntax.go, tree.go         choice of the parser; the tree, and how defaults are merged into it
-//	yaml.go, hcl*.go           the YAML and HCL parsers
-//	crontab*.go                the crontab parser; crontab_machine*.go runs the machine's crontabs instead of cron
+//	source_info.go             where a file comes from, and who can read it
+//	language.go                chooses the parser
+//	hcl_schema.go              describes the schema to the HCL parser
+//	crontab*.go                call the crontab parser; crontab_machine*.go runs the machine's crontabs instead of cron
 //	migration.go, dags.go      translate the keys of yacron2 1.2 and cronstable
 //	expand.go                  replace ${NAME}
 //	short_lists.go             accept short values: one element for a list, mappings of jobs and variables, plain URLs
 //	short_keys.go              the table of short keys, such as timeout, and their translation
 //	keys.go, schema.go         the table of all keys, and the type of its entries
 //	check.go, decode.go        validate the tree against the schema, and fill structs from it
+//	merge.go                   merges defaults into jobs
 //	job_reader.go, job.go      build all jobs and check the rules between them; build one job
 //	paths*.go, tlsfiles.go     check the paths and certificates that the configuration names
 //	jobsetid.go                the hash with which nodes compare their jobs
@@ -36,11 +47,12 @@
 //
 // Diagnostics:
 //
-//	diagnostic.go, source.go   collect and print problems, with an excerpt of the line
+//	diagnostics.go             the types of package diag that callers use
+//	collector.go               the problems and limits of one load
 //	ambiguity*.go              settings with two plausible readings, and when they are errors
 //	mask*.go                   keep secrets out of the excerpts
 //	foreign_keys.go            hints about the keys of other schedulers
-//	suggest.go, invisible.go   hints about mistyped names and invisible characters
+//	suggest.go                 hints about mistyped and misplaced keys
 //
 // Jobs in a cluster:
 //

@@ -69,7 +69,7 @@ func (r *fileReader) includeMatches(pattern *tree.Node) (files []*file) {
 	return files
 }
 
-// closesCycle reports an error if the file with a source.path is being read. p is the value that names it.
+// closesCycle reports an error if the file with a Source.Path is being read. p is the value that names it.
 func (r *fileReader) closesCycle(p *tree.Node, path string) bool {
 	open := r.files[path]
 	if open == nil || open.depth == 0 {

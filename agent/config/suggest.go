@@ -15,7 +15,7 @@ import (
 // would take quadratic time.
 const maxComparisons = 1_000_000
 
-// suggest is didYouMean for names that the configuration defines.
+// suggest is diag.DidYouMean for names that the configuration defines.
 func suggest[V any](out *collector, word string, names map[string]V, fallback string) string {
 	if out.compared >= maxComparisons {
 		return fallback

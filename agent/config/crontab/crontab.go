@@ -43,7 +43,7 @@ var nicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "@weekly
 // word can be a name, and quotes around it are not part of it.
 var assignmentLine = lazyregexp.New(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\s*=[ \t]*(.*)$`)
 
-// matchAssignment returns the groups of crontabAssignment, or nil. Most lines need no slow match.
+// matchAssignment returns the groups of assignmentLine, or nil. Most lines need no slow match.
 func matchAssignment(line string) []int {
 	if !strings.Contains(line, "=") {
 		return nil
@@ -76,14 +76,13 @@ type reader struct {
 type VariableScope struct {
 	Variables   *tree.Node // a mapping
 	Environment *tree.Node // the same as a list of pairs
-	Settings    *tree.Node // the crontabSettings among them, so that no entry searches all variables
+	Settings    *tree.Node // those in settingNames, so that no entry searches all variables
 }
 
 // settingNames are the variables that change how an entry is read.
 var settingNames = []string{"SHELL", "PATH", "ENV", "BASH_ENV", "CRON_TZ", "TZ", "MAILTO"}
 
-// Entry is a line with a schedule. Whether it has a user column is known only after all lines
-// have been read.
+// Entry is a line with a schedule. Whether it has a user column is known only after all lines have been read.
 type Entry struct {
 	schedule      string // in the syntax of package schedule
 	dayMatch      schedule.DayMatch
@@ -98,7 +97,7 @@ type Entry struct {
 	Input string     // standard input: the text after the first unescaped %
 }
 
-// Read reads the entries of one crontab. The problems belong to single lines, and
+// Read returns the entries of one crontab. The problems belong to single lines, and
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit. The only error is
 // ErrTooManyEntries.

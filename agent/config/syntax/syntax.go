@@ -72,7 +72,7 @@ func (b *treeBuilder) append(n *tree.Node, e tree.Entry) {
 	n.Entries = append(n.Entries, e)
 }
 
-// find is node.find in constant time, for a mapping that append has filled.
+// find is Node.Find in constant time, for a mapping that append has filled.
 func (b *treeBuilder) find(n *tree.Node, key string) *tree.Entry {
 	if len(n.Entries) <= scannedKeys {
 		return n.Find(key)

@@ -34,7 +34,7 @@ func (p Pos) Moved(n int) Pos {
 type Node struct {
 	Kind     Kind
 	Bad      bool // already reported as invalid; suppresses further errors
-	Repeated bool // a copy of a value of the job before, so checks and searches skip it
+	Repeated bool // a copy of a value of the list item before, so checks and searches skip it
 	Null     bool // the text is one of YAML's words for no value, without quotes
 
 	// ShortValue is set if the parser has returned a shorter form of this value, such as a URL for a receiver.
@@ -71,7 +71,7 @@ func MappingOf(at Pos, entries ...Entry) *Node {
 	return &Node{Kind: Mapping, Pos: at, Entries: entries}
 }
 
-// Find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
+// Find returns the entry of a key of a mapping, or nil. It is nil-safe, as Get is.
 func (n *Node) Find(key string) *Entry {
 	for i := range n.Members() {
 		if n.Entries[i].Key == key {

@@ -27,7 +27,7 @@ func IsSecretSource(key string) bool {
 // IsSourceEntry reports whether an entry gives a secret or a variable its value.
 func IsSourceEntry(e Entry) bool { return IsSecretSource(e.Key) }
 
-// LastEntries concatenates lists of entries and applies lastByKey.
+// LastEntries concatenates lists of entries and applies LastByKey.
 func LastEntries(all ...[]Entry) []Entry {
 	return LastByKey(slices.Concat(all...), func(e Entry) string { return e.Key })
 }

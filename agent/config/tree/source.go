@@ -17,7 +17,7 @@ type Source struct {
 	Info    any // what the reader of the file wants to find again from a position; this package does not use it
 
 	starts       []int // offsets of the lines, computed when first needed
-	lastOffset   int   // argument of the last call of position
+	lastOffset   int   // argument of the last call of Position
 	lastPosition Pos   // and its result
 }
 
