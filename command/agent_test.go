@@ -251,7 +251,7 @@ func TestAgentThirdSignalEnds(t *testing.T) {
 // signalAgain sends a signal that is not taken for the one before.
 func (p *process) signalAgain(s os.Signal) {
 	p.t.Helper()
-	<-time.After(sameSignal)
+	<-time.After(200 * time.Millisecond) // The agent counts the signals within this time as one.
 	p.signal(s)
 }
 

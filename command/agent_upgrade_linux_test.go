@@ -3,6 +3,7 @@ package command
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -24,6 +25,6 @@ func TestUpgradeChecksTheDataDirOption(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "same.yaml"), []byte(oneJob), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.signal(upgradeSignal)
+	p.signal(syscall.SIGUSR2)
 	p.await("upgrade refused")
 }

@@ -59,7 +59,7 @@ func TestApply(t *testing.T) {
 	run(t, env, "job", "history", "-format=json", "one").expect(t, exitOK, []string{`"version": 1`}, nil)
 
 	// ssh-agent has a key that the node does not accept, and then one that it does.
-	env[envSSHAgent] = testutil.SSHAgent(t, testutil.SSHKey(t, "other"), bob)
+	env["SSH_AUTH_SOCK"] = testutil.SSHAgent(t, testutil.SSHKey(t, "other"), bob)
 	runApply(env, "", "-auto-approve", "-format=json", two).expect(t, exitOK, []string{`"applied": true`, `"action": "add"`}, nil)
 	run(t, env, "job", "list").expect(t, exitOK, []string{"own", "one", "two"}, nil)
 	runApply(env, "", "-history").expect(t, exitOK, []string{"Cluster ", "bob     SHA256:", `first \x1b[2J`}, nil)
@@ -212,7 +212,9 @@ func TestApplyPrintsEachWarningOnce(t *testing.T) {
 		r.requireCode(t, exitOK)
 		assert.Equal(t, 1, strings.Count(r.err, "is the whole week"), "warnings with %s in:\n%s", mode, r.err)
 	}
+}
 
+func TestNodesWithTheSameWarningShareALine(t *testing.T) {
 	common, own := api.Problem{Message: "not a known account"}, api.Problem{Message: "no such zone"}
 	var out strings.Builder
 	printFindings(Env{Stderr: &out}, api.ApplyResult{Applied: true, Nodes: []api.ApplyNode{

@@ -189,7 +189,7 @@ rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
 		if err := c.printRound(start, err); err != nil || !j.wait {
 			return err
 		}
-		return c.followRound(ctx, start.Firing)
+		return c.followRound(ctx, j.roundNode, start.Firing)
 	}
 }
 

@@ -30,7 +30,7 @@ func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) 
 	case c.node != "" && c.node != cluster.NodeName:
 		c.roundNode = c.node
 		if follows {
-			_, err = c.round(ctx, time.Time{})
+			_, err = c.round(ctx, c.roundNode, time.Time{})
 		}
 	case c.node == "" && follows && !getsSharedJob(&knownHosts(&cluster)[0], &first):
 		refusal := usagef("each node has its own rounds of %s, and %s does not run it", c.job, cluster.NodeName)
@@ -56,15 +56,15 @@ func (c *jobRun) firstJobOnEachNode(ctx context.Context) (cluster api.Cluster, f
 	return cluster, first, err == nil && first.Host == "" && runsOnEachNode(&first)
 }
 
-// round returns a round of the chain in the arguments, from c.roundNode if that is set.
-func (c *command) round(ctx context.Context, firing time.Time) (api.Chain, error) {
-	if c.roundNode != "" {
-		return c.client.ChainOn(ctx, c.job, c.roundNode, firing)
+// round returns a round of the chain in the arguments, from a node unless that is "".
+func (c *command) round(ctx context.Context, node string, firing time.Time) (api.Chain, error) {
+	if node != "" {
+		return c.client.ChainOn(ctx, c.job, node, firing)
 	}
 	return c.client.ChainWithArchive(ctx, c.job, firing)
 }
 
 // onRoundNode returns the words that a hint needs if its command must be given on a different node.
-func (c *command) onRoundNode() string {
-	return prefixed("on ", plain(c.roundNode)) + textIf(c.roundNode != "", ", ")
+func (f *roundFollower) onRoundNode() string {
+	return prefixed("on ", plain(f.node)) + textIf(f.node != "", ", ")
 }

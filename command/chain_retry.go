@@ -52,7 +52,7 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 			if err := c.explainNoRetry(ctx, &chain); err != nil || !*wait {
 				return err
 			}
-			return c.followRound(ctx, chain.Firing)
+			return c.followRound(ctx, "", chain.Firing)
 		}
 		values, err := c.valuesForRepeat(ctx, steps, set)
 		if err != nil {
@@ -80,7 +80,7 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 		if code != exitOK || !*wait {
 			return exitCode(code)
 		}
-		return c.followRound(ctx, chain.Firing, steps...)
+		return c.followRound(ctx, "", chain.Firing, steps...)
 	}
 }
 

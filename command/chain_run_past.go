@@ -120,12 +120,12 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 
 // hasFailed reports whether the agent shows a round that has stopped with work undone.
 func (p pastRounds) hasFailed(ctx context.Context, firing time.Time) bool {
-	round, _ := p.round(ctx, firing) // Without an answer, nothing is known to have failed.
+	round, _ := p.round(ctx, p.roundNode, firing) // Without an answer, nothing is known to have failed.
 	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.Stopped || needsRepeat(&s) })
 }
 
 func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
-	before, _ := p.round(ctx, firing) // the start reports errors
+	before, _ := p.round(ctx, p.roundNode, firing) // the start reports errors
 	if p.wouldStartPartly(&before) {
 		return failf("the round of %s has several first jobs and no records, so it starts only with -again", instantText(api.At(firing))).
 			withHint("yacron2 runs shows whether the jobs have run")
@@ -134,7 +134,7 @@ func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) e
 		return err
 	}
 	began := p.Now()
-	err := p.followRound(ctx, api.At(firing), firstJobs(&before)...)
+	err := p.followRound(ctx, p.roundNode, api.At(firing), firstJobs(&before)...)
 	p.longest = max(p.longest, p.Now().Sub(began))
 	return err
 }

@@ -34,6 +34,7 @@ func isInProgress(s api.Step) bool { return s.State != "" && !hasEnded(s) }
 // roundFollower prints the progress of one round.
 type roundFollower struct {
 	*command
+	node     string // whose round it is, if that is not the connected node
 	firing   api.Instant
 	previous map[string]api.Step // the agent's previous answer, by job
 	replaced []api.Step          // see followRound; empty once the agent shows the new start
@@ -43,8 +44,8 @@ type roundFollower struct {
 // followRound prints the progress of a round until all its jobs have ended. It returns an error unless the round has
 // succeeded. replaced has the earlier state of the jobs that the caller has just started. The agent may show that state a
 // little longer, if a different node runs them.
-func (c *command) followRound(ctx context.Context, firing api.Instant, replaced ...api.Step) error {
-	f := roundFollower{command: c, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
+func (c *command) followRound(ctx context.Context, node string, firing api.Instant, replaced ...api.Step) error {
+	f := roundFollower{command: c, node: node, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
 	for lastKnown := c.Now(); ; {
 		chain, err := f.fetch(ctx)
 		switch {
@@ -54,7 +55,7 @@ func (c *command) followRound(ctx context.Context, firing api.Instant, replaced 
 				return f.result(&chain)
 			}
 		case !mayRecover(err) || c.Now().Sub(lastKnown) > roundPatience:
-			return c.explain(err).withHint("the round may still be running: %s%s shows it", c.onRoundNode(), inRound(firing, "show", c.job))
+			return c.explain(err).withHint("the round may still be running: %s%s shows it", f.onRoundNode(), inRound(firing, "show", c.job))
 		}
 		if err := timing.Sleep(ctx, roundPollInterval); err != nil {
 			return err
@@ -66,7 +67,7 @@ var errRoundNotKnown = errors.New("the agent lacks the records of the round")
 
 // fetch returns the round. It returns errRoundNotKnown if the agent cannot tell whether the round has ended.
 func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
-	chain, err := f.round(ctx, f.firing.Time)
+	chain, err := f.round(ctx, f.node, f.firing.Time)
 	_, lacksRecords := stepIn(&chain, "")
 	if lacksRecords && !slices.ContainsFunc(chain.Steps, isInProgress) {
 		return chain, errRoundNotKnown

@@ -107,7 +107,7 @@ func TestChainRunWaitGivesUpWithoutAState(t *testing.T) {
 		code := Run([]string{"chain", "run", "a", "-wait"}, Env{
 			Stdout: &out, Stderr: &out,
 			Getenv: func(name string) string { return env[name] },
-			Now:    func() time.Time { now = now.Add(2 * roundPatience); return now },
+			Now:    func() time.Time { now = now.Add(2 * time.Minute); return now },
 		})
 		assert.Equal(t, exitFailed, code, "exit code after %s", name)
 		assert.Contains(t, out.String(), "the round may still be running: yacron2 chain show a -at", "output after %s", name)

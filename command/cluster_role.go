@@ -20,7 +20,8 @@ The change is refused if no majority of the remaining voters is reachable.`+admi
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")
 		}
-		return c.showRole(c.client.Demote(ctx, api.DemoteRequest{Name: c.args[0], Force: *force}))
+		member, err := c.client.Demote(ctx, api.DemoteRequest{Name: c.args[0], Force: *force})
+		return c.showRole(member, err)
 	}
 }
 
@@ -33,7 +34,8 @@ promotion waits until three nodes can vote. A confined worker cannot be promoted
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")
 		}
-		return c.showRole(c.client.Promote(ctx, api.PromoteRequest{Name: c.args[0]}))
+		member, err := c.client.Promote(ctx, api.PromoteRequest{Name: c.args[0]})
+		return c.showRole(member, err)
 	}
 }
 

@@ -148,9 +148,9 @@ func (s *nodeSetup) text(distribution string) string {
 }
 
 // file returns a path in the configuration directory that is not in use.
-func (s *nodeSetup) file(base, extension string) string {
+func (s *nodeSetup) file(stem, extension string) string {
 	dir := s.ConfigDirs[len(s.ConfigDirs)-1]
-	for n, name := 2, base+extension; ; n, name = n+1, fmt.Sprintf("%s-%d%s", base, n, extension) {
+	for n, name := 2, stem+extension; ; n, name = n+1, fmt.Sprintf("%s-%d%s", stem, n, extension) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
 			return filepath.Join(dir, name)
 		}

@@ -174,9 +174,10 @@ func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
 }
 
 func TestClusterSetupFindsTheDefaultDataDir(t *testing.T) {
-	dir := jobsDir(t, "jobs: []\n")
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte("jobs: []\n"), 0o600))
 	c := &command{Env: Env{Account: agent.AccountPaths{DataDir: filepath.Join(t.TempDir(), "default")}}}
-	s := &nodeSetup{source: source{agent.Options{ConfigDirs: []string{dir}, Account: c.Account}}, advertise: "127.0.0.1:1"}
+	s := &nodeSetup{source: source{Options: agent.Options{ConfigDirs: []string{dir}, Account: c.Account}}, advertise: "127.0.0.1:1"}
 	require.NoError(t, s.prepare(c))
 	assert.Equal(t, c.Account.DataDir, s.dataDir, "data directory")
 }

@@ -2,6 +2,9 @@ package command
 
 import (
 	"context"
+	"flag"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -18,13 +21,13 @@ type command struct {
 	takes    argument // its positional arguments
 	synopsis string   // what it does, in a few words
 	usage    string   // what follows the name
+	examples string   // the first paragraph of the help, or ""
 	text     string   // of the help
 	flags    flagSet
 	run      action
 
 	args      []string // positional arguments
 	job       string   // the argument of a command that takes a job
-	roundNode string   // roundNode is set if the command follows the round of an EveryNode chain on a different node.
 	selecting selectionOptions
 	selection jobset.Selection // of a command that takes a set of jobs
 	format    string
@@ -62,6 +65,28 @@ var (
 	_ cli.CommandAutocomplete = (*command)(nil)
 	_ cli.CommandHelpTemplate = (*command)(nil)
 )
+
+// newCommand returns a command. define adds the help and the options of the command, and returns its action.
+func newCommand(env Env, name string, uses agentUse, takes argument, define func(*command) action) *command {
+	c := &command{Env: env, name: name, uses: uses, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
+	c.flags.SetOutput(io.Discard)
+	c.run = define(c)
+	c.acceptTimeWords()
+	if uses != noAgent {
+		c.clientFlags()
+	}
+	if name != "agent" { // Unit files and images override an option by appending it.
+		c.flags.forbidRepeats()
+	}
+	return c
+}
+
+// listSubcommand adds a line about other to the help, if other is a direct subcommand.
+func (c *command) listSubcommand(other *command) {
+	if word, ok := strings.CutPrefix(other.name, c.name+" "); ok && !strings.Contains(word, " ") {
+		c.text += fmt.Sprintf("\n  %-10s %s", word, other.synopsis)
+	}
+}
 
 // describe sets the help of the command.
 func (c *command) describe(synopsis, usage, text string) {

@@ -2,9 +2,7 @@ package command
 
 import (
 	"context"
-	"flag"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -27,22 +25,11 @@ const (
 
 // commands returns all commands. Each group is followed by its subcommands.
 func commands(env Env) (list []*command) {
-	// define adds the help and the options of a command, and returns its action.
 	add := func(name string, uses agentUse, takes argument, define func(*command) action) {
-		c := &command{Env: env, name: name, uses: uses, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
-		c.flags.SetOutput(io.Discard)
-		c.run = define(c)
-		c.acceptTimeWords()
-		if uses != noAgent {
-			c.clientFlags()
-		}
-		if name != "agent" { // Unit files and images override an option by appending it.
-			c.flags.forbidRepeats()
-		}
+		c := newCommand(env, name, uses, takes, define)
+		c.examples = examplesText(name)
 		for _, parent := range list {
-			if word, ok := strings.CutPrefix(name, parent.name+" "); ok && !strings.Contains(word, " ") {
-				parent.text += fmt.Sprintf("\n  %-10s %s", word, c.synopsis)
-			}
+			parent.listSubcommand(c)
 		}
 		list = append(list, c)
 	}

@@ -44,7 +44,7 @@ func TestHelp(t *testing.T) {
 			r.expect(t, exitOK, []string{"Usage: yacron2 " + e.name}, nil)
 			golden(t, "help/"+strings.ReplaceAll(e.name, " ", "-")+".txt", r.out)
 			for line := range strings.Lines(r.out) {
-				if len(line) > helpWidth+5 || strings.TrimRight(line, " \n") != strings.TrimRight(line, "\n") {
+				if len(line) > 85 || strings.TrimRight(line, " \n") != strings.TrimRight(line, "\n") {
 					t.Errorf("too long, or blanks at its end: %q", line)
 				}
 			}

@@ -50,12 +50,12 @@ from the agent at `+envAddress+`. To enable it in new shells:
 	}
 }
 
-// completionScript returns the script of a shell for the program at a path.
-func completionScript(shell, path string) string {
-	if shell != "fish" { // complete -C takes a command line, which is parsed again
+// completionScript returns the script of the named shell for the program at a path.
+func completionScript(name, path string) string {
+	if name != "fish" { // complete -C takes a command line, which is parsed again
 		path = shellJoin(path)
 	}
-	return strings.ReplaceAll(shells[shell], "PATH", shellJoin(path))
+	return strings.ReplaceAll(shells[name], "PATH", shellJoin(path))
 }
 
 // AutocompleteArgs completes the arguments of the command.

@@ -56,8 +56,8 @@ func TestDashboard(t *testing.T) {
 		"change":                {"POST", link + "reload", []string{"Origin", origin}, http.StatusOK, ""},
 		"change by other site":  {"POST", link + "reload", []string{"Origin", "http://other.example"}, http.StatusForbidden, ""},
 		"page without a secret": {"GET", origin + "/", nil, http.StatusOK, "<title>yacron2"},
-		"secret in the header":  {"GET", origin + "/jobs/a%2Fb", []string{secretHeader, secret}, http.StatusOK, "a/b"},
-		"wrong header":          {"GET", origin + "/jobs", []string{secretHeader, strings.Repeat("A", 26)}, http.StatusForbidden, "open the link"},
+		"secret in the header":  {"GET", origin + "/jobs/a%2Fb", []string{"Yacron2-Dashboard-Secret", secret}, http.StatusOK, "a/b"},
+		"wrong header":          {"GET", origin + "/jobs", []string{"Yacron2-Dashboard-Secret", strings.Repeat("A", 26)}, http.StatusForbidden, "open the link"},
 		"unknown file":          {"GET", origin + "/ui/../jobs", nil, http.StatusForbidden, "open the link"},
 		"API without a secret":  {"GET", origin + "/jobs", nil, http.StatusForbidden, "open the link"},
 		"wrong secret":          {"GET", origin + "/" + strings.Repeat("A", 26) + "/jobs", nil, http.StatusForbidden, "open the link"},
@@ -90,6 +90,9 @@ func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
 	agent.Close()
 	status, _ := browse(t, "GET", dashboard.URL+"/jobs")
 	assert.Equal(t, http.StatusBadGateway, status, "status without an agent")
-	run(t, nil, "dashboard", "-address", agent.URL).expect(t, exitFailed, nil, []string{"is it running?"})
+}
+
+func TestDashboardDoesNotStart(t *testing.T) {
+	run(t, nil, "dashboard", "-address", nobody).expect(t, exitFailed, nil, []string{"is it running?"})
 	run(t, nil, "dashboard", "-listen", "8080").expect(t, exitMisuse, nil, []string{"must be HOST:PORT"})
 }

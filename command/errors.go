@@ -116,7 +116,7 @@ func (c *command) explain(err error) *failure {
 // explainUnreachable says where else the agent may be.
 func (c *command) explainUnreachable(unreachable *api.UnreachableError) *failure {
 	f := failf("%v", unreachable).withHint("is it running? set -address or %s if the agent has web.listen, or runs under a different account", envAddress)
-	for _, other := range c.local.others() {
+	for _, other := range c.otherAgents() {
 		f = f.withHint("this agent is running: %s", other)
 	}
 	if c.address == "" && c.Account.Socket != "" && len(c.local.all) == 0 {

@@ -47,7 +47,7 @@ func listCommands(all []*command, topics ...topic) string {
 		text += "\n" + topic.heading + ":\n"
 		for _, name := range topic.commands {
 			c := all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })]
-			text += fmt.Sprintf("  %-16s  %s\n", name, c.synopsis)
+			text += fmt.Sprintf("  %-16s  %s\n", name, c.Synopsis())
 		}
 	}
 	return text + "\nyacron2 help COMMAND lists the options of a command."
@@ -145,7 +145,7 @@ func (c *command) Help() string {
 			own += text
 		}
 	})
-	text := "Usage: yacron2 " + c.name + prefixed(" ", c.usage) + "\n\n" + examplesText(c.name) + strings.Trim(c.text, "\n") + "\n"
+	text := "Usage: yacron2 " + c.name + prefixed(" ", c.usage) + "\n\n" + c.examples + strings.Trim(c.text, "\n") + "\n"
 	return strings.TrimRight(text+prefixed("\nOptions:\n", own)+prefixed("\nConnection:\n", shared), "\n")
 }
 

@@ -19,8 +19,8 @@ type jobLogs struct {
 	query               api.LineQuery // of a search
 }
 
-func jobLogsCommand(base *command) action {
-	c := &jobLogs{command: base}
+func jobLogsCommand(cmd *command) action {
+	c := &jobLogs{command: cmd}
 	c.describe("Show, follow or search the output of jobs", selectionUsage, `
 Prints the last captured lines of a job's latest run on any node, to standard
 output and standard error. With -run or -failed, prints the whole output of one

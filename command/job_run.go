@@ -21,6 +21,7 @@ type jobRun struct {
 	autoApprove bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
+	roundNode   string            // set if "chain run" follows the round of an EveryNode chain on a different node
 	several     bool              // node is "all" or a tag, or the command is a roll
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops

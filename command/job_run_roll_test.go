@@ -183,7 +183,7 @@ func TestStoppedRollCanBeContinued(t *testing.T) {
 	env := map[string]string{envAddress: hosts.serve(t)}
 	advice := advisedCommands(run(t, env, strings.Fields("job run j -node web -batch 1 -max-failures 1 -set KEY=secret -token secret")...))
 	require.Equal(t, []string{"run j -node c,d -batch 1 -max-failures 1 -set KEY=<value> -token <value>"}, advice)
-	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], placeholder, "secret"))...).requireCode(t, exitOK)
+	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], "<value>", "secret"))...).requireCode(t, exitOK)
 	assert.Equal(t, hosts.names, hosts.started, "hosts that both commands have started")
 }
 

@@ -34,7 +34,7 @@ func TestWaitPrintsALongLineAsItWasStored(t *testing.T) {
 }
 
 func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
-	server := httptest.NewServer(agentHandler(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "id: run-0.4\nevent: line\ndata: {\"line\": \"half\", \"partial\": true}\n\n")
 	}))
@@ -43,7 +43,9 @@ func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
 	require.NoError(t, err)
 	var stdout, stderr strings.Builder
 	env := Env{Stdout: &stdout, Stderr: &stderr, Terminal: isTerminal[io.Writer]}
-	out := runOutput{jobRun: &jobRun{command: &command{Env: env, job: "j", connection: connection{client: client}}}, run: "run"}
+	c := &command{Env: env, job: "j"}
+	c.client = client
+	out := runOutput{jobRun: &jobRun{command: c}, run: "run"}
 
 	require.NoError(t, out.take(t.Context(), api.LogLine{ID: "run-2", Line: "next"}))
 	assert.Equal(t, "half\nnext\n", stdout.String(), "output")

@@ -149,7 +149,7 @@ func TestCancelWaitsForTheEnd(t *testing.T) {
 				_ = json.NewEncoder(w).Encode(job)
 			}))
 			t.Cleanup(server.Close)
-			now := func() time.Time { return noon.Add(time.Duration(answers.Load()) * cancelWait / 5) }
+			now := func() time.Time { return noon.Add(time.Duration(answers.Load()) * time.Minute / 5) }
 			r := runWithClock(now, nil, "cancel", "slow", "-node=b", "-address", server.URL)
 			if c.code == exitOK {
 				r.expect(t, exitOK, []string{"Cancelled slow on b.\n"}, nil)

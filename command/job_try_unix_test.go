@@ -94,7 +94,7 @@ func TestJobTryPrintsTheEnvironment(t *testing.T) {
 	testutil.Must(t, os.WriteFile(file, []byte("abc"), 0o600))
 	dir := triedDir(t, "command: exit 1, maskSecrets: false, environment: [{key: SHORT, fromFile: "+file+"}, "+
 		"{key: DB, value: 'postgres://app:long-enough@db/x'}, {key: COLOUR, value: green}]")
-	want := []string{servicePath + "\n", "COLOUR=green\n", "SHORT=***\n", "DB=postgres://app:***@db/x\n", "YACRON2_JOB_NAME=it\n"}
+	want := []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n", "COLOUR=green\n", "SHORT=***\n", "DB=postgres://app:***@db/x\n", "YACRON2_JOB_NAME=it\n"}
 	run(t, nil, "job", "try", "-env", "-config-dir", dir, "it").expect(t, exitOK, want, nil)
 }
 

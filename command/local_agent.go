@@ -77,9 +77,9 @@ func listensAt(address string) func(registry.Agent) bool {
 	return func(a registry.Agent) bool { return slices.ContainsFunc(a.Addresses, isSame) }
 }
 
-// others describes the agents that the command does not ask.
-func (l *localAgents) others() []string {
-	return each(slices.DeleteFunc(slices.Clone(l.all), listensAt(l.address)), agentText)
+// otherAgents describes the agents that the command does not ask.
+func (c *command) otherAgents() []string {
+	return each(slices.DeleteFunc(slices.Clone(c.local.all), listensAt(c.local.address)), agentText)
 }
 
 // agentText describes an agent, with the option that selects it.
@@ -118,7 +118,7 @@ func (c *command) checkOneAgent() error {
 	}
 	if !c.namesOtherAgents {
 		c.warnf("%d agents are running, and this is the answer of %s", len(c.local.all), c.local.address)
-		for _, other := range c.local.others() {
+		for _, other := range c.otherAgents() {
 			c.hintf("other agent: %s", other)
 		}
 	}

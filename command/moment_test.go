@@ -24,7 +24,7 @@ func TestTimeOfDayInAPeriod(t *testing.T) {
 		"-from 2026-03-07T22:00Z -until 02:00":   "03-07 22:00:00 to 03-08 02:00:00",
 		"-from 22:00 -until 2026-03-04T01:00:00": "03-01 22:00:00 to 03-04 01:00:00",
 	} {
-		flags := flagSet{flag.NewFlagSet("", flag.ContinueOnError)}
+		flags := flagSet{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
 		period := periodFlags(flags, api.PlannedPause, maxPause)
 		require.NoError(t, flags.Parse(strings.Fields(options)), options)
 		from, length, err := period.resolve(now)

@@ -32,7 +32,7 @@ func TestAdviceForAJobThatLooksLikeAnOption(t *testing.T) {
 }
 
 func TestRepeatedCommandLineEndsWithANameThatLooksLikeAnOption(t *testing.T) {
-	c := &jobRun{command: &command{name: "run", job: "-n", flags: flagSet{new(flag.FlagSet)}}, wait: true}
+	c := &jobRun{command: &command{name: "run", job: "-n", flags: flagSet{FlagSet: new(flag.FlagSet)}}, wait: true}
 	assert.Equal(t, "yacron2 run -again -wait -set A=1 -- -n", c.commandLine([]string{"-again"}, []string{"-set A=1"}))
 }
 

@@ -23,7 +23,9 @@ func TestPlanListsWhatEnds(t *testing.T) {
 	run(t, env, "plan", renamed).expect(t, exitOK, []string{"    ENDS its pause ", ": cold cache\n    ENDS its silence (warm) until ", "    ENDS its problem (failing)\n"}, nil)
 	var p plan
 	run(t, env, "plan", "-format=json", renamed).decode(t, &p)
-	assert.Len(t, p.changeOf("warm").Ends.Pauses, 1, "pauses that end")
+	require.NotEmpty(t, p.Jobs, "changes")
+	assert.Equal(t, "warm", p.Jobs[0].Name, "job of the first change")
+	assert.Len(t, p.Jobs[0].Ends.Pauses, 1, "pauses that end")
 
 	changed := jobsDir(t, strings.Replace(warmJob, "exit 1", "exit 0", 1))
 	assert.NotContains(t, run(t, env, "plan", changed).out, "ENDS", "the plan for a job that keeps its name")

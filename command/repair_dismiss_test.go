@@ -63,7 +63,7 @@ func TestDismissalOfAManualRun(t *testing.T) {
 	w.run("repair -auto-approve").expect(t, exitOK, []string{"a manual run has failed; yacron2 run starts migrate"}, nil)
 
 	report := runJSON[repairReport](t, w.env, "repair -dismiss -note obsolete -auto-approve", exitOK)
-	assert.Equal(t, []repairResult{{Job: "migrate", Result: resultDismissed}}, report.Results, "results")
+	assert.Equal(t, []repairResult{{Job: "migrate", Result: "dismissed"}}, report.Results, "results")
 	w.run("status").expect(t, exitOK, []string{"All is well."}, nil)
 	w.run("why migrate").expect(t, exitOK, []string{"manual runs up to ", ": obsolete\n"}, nil)
 }

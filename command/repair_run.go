@@ -141,7 +141,7 @@ type firingRepair struct {
 func (f *firingRepair) run(ctx context.Context) {
 	f.query.Selection, f.query.Node, f.query.Latest = api.Selection{Jobs: []string{f.Job}}, f.Host, false
 	f.query.From = f.Firing.UTC().Format(time.RFC3339)
-	f.query.To, f.job, f.deadline = f.query.From, f.Job, f.Now().Add(repairPatience)
+	f.query.To, f.command.job, f.deadline = f.query.From, f.Job, f.Now().Add(repairPatience)
 	var pause retryPause
 	for f.Result == resultNotBegun {
 		starts := len(f.started)
@@ -246,7 +246,7 @@ func (f *firingRepair) startWork(ctx context.Context, w *api.RepairWork) error {
 	}
 	f.started = append(f.started, w.Steps[0])
 	if start.RunID != "" { // Otherwise the job's owner starts it.
-		f.job = w.Steps[0]
+		f.command.job = w.Steps[0]
 		f.lastRun, err = f.waitForRun(ctx, start)
 		f.obstacle = errorText(err)
 	}

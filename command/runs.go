@@ -144,11 +144,8 @@ type runPrinter struct {
 }
 
 func newRunsTable(s style) *table {
-	t := newTable(s, []string{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"})
-	for i, width := range []int{0, 0, 11, 6, 8} { // so that later pages seldom need more
-		t.columns[i].width = width
-	}
-	return t
+	header := []string{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"}
+	return newTable(s, header, 0, 0, 11, 6, 8) // so that later pages seldom need more room
 }
 
 func (p *runPrinter) print(records []api.RunRecord, last bool) (err error) {

@@ -37,7 +37,9 @@ func TestFindAndCancelOneRun(t *testing.T) {
 	runNow(env, "cancel", "long", "-run", first.ID).expect(t, exitOK, []string{"Cancelled run " + first.ID + " of long on a.\n"}, nil)
 	statuses := map[string]string{}
 	for _, r := range runsAt(first.StartedAt.Format(time.RFC3339)) {
-		statuses[runOf(r).ID] = r.Status
+		if r.Run != nil {
+			statuses[r.Run.ID] = r.Status
+		}
 	}
 	assert.Equal(t, api.OutcomeCancelled, statuses[first.ID], "status of the first run")
 	later := runsAt(time.Now().Add(2 * time.Second).Format(time.RFC3339))

@@ -46,8 +46,8 @@ func requests(t *testing.T, scope, body string) (env map[string]string, asked *[
 	return map[string]string{envAddress: server.URL}, asked
 }
 
-// findHost is the request with which a command learns whether the job belongs to a host.
-const findHost = "GET /jobs/a, "
+// hostRequest is the request with which a command learns whether the job belongs to a host.
+const hostRequest = "GET /jobs/a, "
 
 func TestScopeOfQuestions(t *testing.T) {
 	for options, want := range map[string]string{
@@ -61,7 +61,7 @@ func TestScopeOfQuestions(t *testing.T) {
 		env, asked := requests(t, api.ScopeCluster, `{"name": "a"}`)
 		run(t, env, append([]string{"job", "history", "a"}, strings.Fields(options)...)...).expect(t, exitOK, []string{"a"}, nil)
 		findZone := textIf(!strings.Contains(options, "json"), ", GET /jobs/a")
-		want = findHost + want + findZone
+		want = hostRequest + want + findZone
 		if got := strings.Join(*asked, ", "); got != want {
 			t.Errorf("%q asks %s, want %s", options, got, want)
 		}

@@ -43,7 +43,7 @@ func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
 	if s.Node.NoAlerts != "" {
 		s.Notes = slices.Insert(s.Notes, 0, "alerts reach nobody: "+s.Node.NoAlerts)
 	}
-	for _, other := range c.local.others() {
+	for _, other := range c.otherAgents() {
 		s.Notes = append(s.Notes, "another agent is running, which this status does not cover: "+other)
 	}
 	for _, section := range s.Node.Overridden {

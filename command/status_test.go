@@ -83,7 +83,7 @@ func TestStatus(t *testing.T) {
 		assert.Equal(t, c.code, r.code, "%s: exit code with JSON; output: %s%s", c.want, r.out, r.err)
 		var got overall
 		r.decode(t, &got)
-		assert.Equal(t, c.code == exitOK, got.State == stateOK, "%s: the state %q should agree with the exit code", c.want, got.State)
+		assert.Equal(t, c.code == exitOK, got.State == "ok", "%s: the state %q should agree with the exit code", c.want, got.State)
 	}
 	run(t, map[string]string{envAddress: nobody}, "status").expect(t, exitTrouble, nil, []string{"cannot reach an agent"})
 	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // The states of sd_notify(3).
@@ -119,7 +121,14 @@ func TestAgentWithFullNotifySocket(t *testing.T) {
 
 // The watchdog is on if its limit is valid and meant for this process.
 func TestNotifierEnvironment(t *testing.T) {
-	path, _ := listenNotify(t)
+	dir, err := os.MkdirTemp("", "yacron2-") // t.TempDir can be too long for a socket path
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	path := filepath.Join(dir, "n")
+	conn, err := net.ListenPacket("unixgram", path)
+	require.NoError(t, err)
+	defer conn.Close()
+
 	for _, test := range []struct {
 		socket, usec, pid string
 		want              time.Duration
@@ -157,7 +166,7 @@ func TestKeepAlive(t *testing.T) {
 		}()
 		<-time.After(14 * time.Second) // at 0, 5 and 10 s
 		synctest.Wait()
-		if len(messages) != 3 || messages[0] != stateAlive {
+		if len(messages) != 3 || messages[0] != "WATCHDOG=1" {
 			t.Errorf("after 14 s: %q", messages)
 		}
 		<-time.After(time.Minute)

@@ -76,10 +76,14 @@ type column struct {
 	isCut bool
 }
 
-func newTable(s style, header []string) *table {
+// newTable returns a table with a header. leastWidths may reserve room in the first columns.
+func newTable(s style, header []string, leastWidths ...int) *table {
 	t := &table{style: s, header: header}
 	for i, name := range header {
 		t.columns = append(t.columns, &column{name: name, index: i})
+	}
+	for i, width := range leastWidths {
+		t.columns[i].width = width
 	}
 	return t
 }

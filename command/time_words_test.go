@@ -1,6 +1,7 @@
 package command
 
 import (
+	"flag"
 	"io"
 	"net/url"
 	"strings"
@@ -46,11 +47,20 @@ func TestWordsInAFuturePeriod(t *testing.T) {
 
 func TestEveryTimeOptionAcceptsWords(t *testing.T) {
 	found := 0
-	for _, c := range commands(testEnv(nil, io.Discard, io.Discard)) {
-		for _, o := range c.timeOptions {
+	var notes strings.Builder
+	for _, c := range commands(testEnv(nil, io.Discard, &notes)) {
+		var options, args []string
+		c.flags.VisitAll(func(f *flag.Flag) {
+			if placeholder, _ := flag.UnquoteUsage(f); placeholder == "TIME" {
+				options = append(options, f.Name)
+				args = append(args, "-"+f.Name, "yesterday 22:00")
+			}
+		})
+		notes.Reset()
+		err := c.parse(args) // It may fail afterwards, because the job is missing.
+		for _, name := range options {
 			found++
-			require.NoError(t, o.Set("yesterday 22:00"))
-			assert.NoError(t, c.resolveTimeWords(), "%s -%s", c.name, o.name)
+			assert.Contains(t, notes.String(), "-"+name+" yesterday 22:00 means ", "%s -%s: %v", c.name, name, err)
 		}
 	}
 	assert.Positive(t, found, "options that take a time")

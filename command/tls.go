@@ -49,16 +49,16 @@ func (c *certFlags) validity(now time.Time) (notBefore, notAfter time.Time, err 
 }
 
 // paths returns the files of a certificate and its key: BASE.pem and BASE-key.pem in the folder.
-func (c *certFlags) paths(base string) (certFile, keyFile string) {
-	return filepath.Join(c.dir, base+".pem"), filepath.Join(c.dir, base+"-key.pem")
+func (c *certFlags) paths(stem string) (certFile, keyFile string) {
+	return filepath.Join(c.dir, stem+".pem"), filepath.Join(c.dir, stem+"-key.pem")
 }
 
 // write saves the certificate and its key under the names that paths returns, and returns both file names.
-func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string, err error) {
+func (c *certFlags) write(pair *pki.Pair, stem string) (certFile, keyFile string, err error) {
 	if err := safefile.MkdirAll(c.dir, 0o755); err != nil { // certificates are for all to read, keys are files for their owner alone
 		return "", "", err
 	}
-	certFile, keyFile = c.paths(base)
+	certFile, keyFile = c.paths(stem)
 	err = pair.Write(certFile, keyFile, c.force)
 	if exists, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrExist) {
 		err = fmt.Errorf("%s already exists: use -force to overwrite it", exists.Path)

@@ -40,9 +40,9 @@ func TestTLSInspect(t *testing.T) {
 	require.Len(t, found, 3, "inspected items")
 	ca, cert, key := found[0], found[1], found[2]
 
-	assert.Equal(t, kindAuthority, ca.Kind, "kind of ca.pem")
+	assert.Equal(t, "authority", ca.Kind, "kind of ca.pem")
 
-	assert.Equal(t, kindCertificate, cert.Kind, "kind of a.pem")
+	assert.Equal(t, "certificate", cert.Kind, "kind of a.pem")
 	assert.Equal(t, "a", cert.Name, "name in the certificate")
 	assert.Equal(t, []string{"a.example", "127.0.0.1"}, cert.Hosts, "hosts in the certificate")
 	assert.Equal(t, []string{"server", "client"}, cert.Usable, "uses of the certificate")
@@ -52,7 +52,7 @@ func TestTLSInspect(t *testing.T) {
 	assert.NotNil(t, cert.Problems, "problems should be a list, not null")
 	assert.Empty(t, cert.Problems, "problems of the certificate")
 
-	assert.Equal(t, kindKey, key.Kind, "kind of a-key.pem")
+	assert.Equal(t, "key", key.Kind, "kind of a-key.pem")
 	assert.Nil(t, key.EndsIn, "a key should not expire")
 }
 

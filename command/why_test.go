@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"testing"
@@ -110,7 +111,7 @@ func TestWhyFoldsEqualRows(t *testing.T) {
 			run.Outcome, run.Attempt, run.Cause = api.OutcomeFailure, 2, "timed out after 10 m"
 		}
 		run.FinishedAt = run.Firing
-		results = append(results, resultOfRun(run))
+		results = append(results, firingWith(run))
 	}
 	golden(t, "job/why.txt", run(t, serveWhy(t, someReasons(), results...), "why", "backup").out)
 }
@@ -120,7 +121,7 @@ func TestWhyLeadsWithTheHostThatFails(t *testing.T) {
 	success := api.Run{ID: "s", Outcome: api.OutcomeSuccess, Firing: api.At(noon), Node: "c"}
 	failing := api.Condition{Kind: api.ConditionFailing, RunID: "f", Node: "b", Detail: "on b: timed out; also on d"}
 	why := api.Why{Name: "backup", Health: &api.JobHealth{Conditions: []api.Condition{failing}}}
-	r := run(t, serveWhy(t, why, resultOfRun(failure), resultOfRun(success)), "why", "backup")
+	r := run(t, serveWhy(t, why, firingWith(failure), firingWith(success)), "why", "backup")
 	r.expect(t, exitOK, []string{"backup failed on b: timed out\n", "Failing  also on d\n", "success  c\n"}, nil)
 }
 
@@ -133,7 +134,7 @@ func TestWhyLeadsWithARunWhoseNodeDoesNotAnswer(t *testing.T) {
 }
 
 func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
-	ended := resultOfRun(api.Run{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"})
+	ended := firingWith(api.Run{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"})
 	running := api.FiringResult{Result: api.RecordRunning, Node: "c", Running: []api.RunningRun{{ID: "running", StartedAt: api.At(noon)}}}
 	why := api.Why{Placements: map[string]string{"ended": "moved from a", "running": "moved from b"}}
 	r := run(t, serveWhy(t, why, ended, running), "why", "backup")
@@ -162,4 +163,12 @@ func TestWhyOfNothing(t *testing.T) {
 	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"a job name is required"})
 	run(t, nil, "why", "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
 	run(t, nil, "why", "a", "-at=now").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
+}
+
+// firingWith returns the result that an agent reports for a firing with one run.
+func firingWith(run api.Run) api.FiringResult {
+	return api.FiringResult{
+		First: run.Firing, Last: run.Firing, At: cmp.Or(run.Firing, run.StartedAt, run.FinishedAt), Count: 1,
+		Result: run.Outcome, Node: run.Node, Runs: []api.Run{run},
+	}
 }
