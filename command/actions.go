@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func actionsCommand(c *command) action {
@@ -37,7 +38,7 @@ jobs were added, changed and removed.`)
 			list, q.Cursor = append(list, page.Actions...), page.NextCursor
 		}
 		return c.show(list, nil, func() {
-			c.printTable([]string{"TIME", "WHO", "ACTION", "JOB", "THROUGH", "DETAIL"}, each(list, actionRow), "No actions are recorded.")
+			c.printTable([]string{"TIME", "WHO", "ACTION", "JOB", "THROUGH", "DETAIL"}, lists.Map(list, actionRow), "No actions are recorded.")
 		})
 	}
 }

@@ -222,7 +222,7 @@ func (a *applying) isCurrent(content string) bool {
 }
 
 func applyNodeNames(nodes []api.ApplyNode) []string {
-	return each(nodes, func(n api.ApplyNode) string { return n.Node })
+	return lists.Map(nodes, func(n api.ApplyNode) string { return n.Node })
 }
 
 func printApplied(e Env, r api.ApplyResult, shown config.Diagnostics) {

@@ -76,7 +76,7 @@ func printNodeWarnings(e Env, nodes []api.ApplyNode, shown config.Diagnostics) {
 			label = nodeListText(same[0].nodes)
 		}
 		e.notef("%s: %s", label, count(len(same), "warning"))
-		writeProblems(e, config.Warning, each(same, func(w *nodeWarning) api.Problem { return w.Problem }))
+		writeProblems(e, config.Warning, lists.Map(same, func(w *nodeWarning) api.Problem { return w.Problem }))
 	}
 }
 

@@ -17,12 +17,13 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 func printVersions(e Env, s api.ApplyStatus) {
 	e.printf("Cluster %s\n\n", plain(s.Cluster))
-	e.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, each(s.Versions, func(v api.AppliedVersion) []string {
+	e.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, lists.Map(s.Versions, func(v api.AppliedVersion) []string {
 		return []string{strconv.FormatInt(v.Version, 10), instantText(v.Time), v.Signer, v.Key, v.Note}
 	}), "No version was applied yet.")
 	warnOutdated(e, s.Version, s.Nodes)

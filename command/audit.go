@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func auditCommand(c *command) action {
@@ -124,12 +125,12 @@ func causesText(causes map[string]int64) string {
 	if len(causes) == 0 {
 		return "0"
 	}
-	return strings.Join(each(slices.Sorted(maps.Keys(causes)), func(cause string) string { return fmt.Sprint(causes[cause], " ", cause) }), ", ")
+	return strings.Join(lists.Map(slices.Sorted(maps.Keys(causes)), func(cause string) string { return fmt.Sprint(causes[cause], " ", cause) }), ", ")
 }
 
 // notJudgedRows returns a row for each period and reason, which many jobs may share.
 func notJudgedRows(a *api.Audit) [][]string {
-	rows := each(a.NotJudged, func(p api.AuditPeriod) []string {
+	rows := lists.Map(a.NotJudged, func(p api.AuditPeriod) []string {
 		jobs := "all"
 		if p.Node != "" {
 			jobs = "some on " + p.Node

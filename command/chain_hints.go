@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // This file has hints about the parts of a chain that a command's own result does not cover.
@@ -22,7 +23,7 @@ func (c *jobRun) noteLaterSteps(ctx context.Context) {
 	if len(next) == 0 {
 		return
 	}
-	names := namesText(each(next, func(s api.Step) string { return s.Name }), listedHosts)
+	names := namesText(lists.Map(next, func(s api.Step) string { return s.Name }), listedHosts)
 	if started[0].Firing.IsZero() {
 		c.warnf("this run of %s does not continue a round of its chain, so it does not start %s", c.job, names)
 		c.hintf("%s", continuationHint(&chain, c.job))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -58,7 +59,7 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 		if err != nil {
 			return err
 		}
-		firsts := each(steps, func(s api.Step) string { return s.Name })
+		firsts := lists.Map(steps, func(s api.Step) string { return s.Name })
 		if err := c.printLaterInheritances(ctx, &chain, firsts, []time.Time{chain.Firing.Time}); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // pastRounds is "chain run" with -at or -from. It runs past firings of all first jobs of a chain.
@@ -149,7 +150,7 @@ func (p pastRounds) wouldStartPartly(round *api.Chain) bool {
 // startRound starts the first jobs that have not run, or all of them with -again. The error satisfies hasRun if all have run.
 func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 	if p.again && len(p.firsts) > 1 && len(p.set) == 0 { // One request keeps a step that joins them from running twice.
-		names := each(p.firsts, func(s api.Step) string { return s.Name })
+		names := lists.Map(p.firsts, func(s api.Step) string { return s.Name })
 		return failedIf(p.repeatJobs(ctx, firing, names, nil) != exitOK)
 	}
 	var refusals []error

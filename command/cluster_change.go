@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // adminHelp ends the help of the commands that change members.
@@ -57,7 +58,7 @@ their slots and unblocks their chains. A node that is still running rejoins.`+ad
 			c.printf("%s is removed.\n", plain(c.args[0]))
 			warnBehind(c.Env, removal.Behind, c.args[0])
 			for _, pattern := range removal.Invitations {
-				c.warnf("the node can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shellJoin(pattern))
+				c.warnf("the node can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shell.Join(pattern))
 			}
 		})
 	}

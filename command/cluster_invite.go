@@ -9,6 +9,8 @@ import (
 
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -111,7 +113,7 @@ func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
 			return
 		}
 		advertise := textIf(!i.Confined, " -advertise HOST:PORT")
-		c.notef("On the new node, before %s: yacron2 cluster join -name %s%s TOKEN", instantText(i.Expires), shellJoin(i.Name), advertise)
+		c.notef("On the new node, before %s: yacron2 cluster join -name %s%s TOKEN", instantText(i.Expires), shell.Join(i.Name), advertise)
 	})
 }
 
@@ -123,7 +125,7 @@ func (c *command) listInvitations(ctx context.Context) error {
 			return
 		}
 		row := func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires), invitationOptions(i)} }
-		c.table([]string{"NAME", "EXPIRES", "OPTIONS"}, each(open, row), "OPTIONS")
+		c.table([]string{"NAME", "EXPIRES", "OPTIONS"}, lists.Map(open, row), "OPTIONS")
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 func clusterJoinCommand(c *command) action {
@@ -149,7 +150,7 @@ func (s *nodeSetup) checkCopiedName(c *command, token *roster.Token) error {
 		return nil
 	}
 	difference := fmt.Sprintf("cluster.nodeName is %s, but the host name is %s", s.name, host)
-	keep := "to keep the name, add -name " + shellJoin(s.name)
+	keep := "to keep the name, add -name " + shell.Join(s.name)
 	switch file := s.generatedFile(); {
 	case s.identity == nil && token.Fits(host) && file != "":
 		return failf("%s, so this host would take over the name of another member", difference).
@@ -180,7 +181,7 @@ func (s *nodeSetup) checkToken(token *roster.Token) error {
 			withHint("if this is the right machine, use -name")
 	case !token.Fits(s.name):
 		return failf("the token is for the node %s, but this node is named %s", token.Name, s.name).
-			withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
+			withHint("if this is the right machine, use -name %s", shell.Join(token.Name))
 	case token.Member != "" && !token.Resumes(s.identity):
 		return failf("the cluster already has a member named %s, but this host does not have that member's key", s.name).
 			withHint("%s", s.howToRejoin())

@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/internal/bind"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 const (
@@ -303,11 +304,11 @@ func (s *nodeSetup) writeApply(c *command) error {
 func (s *nodeSetup) alreadyMember() error {
 	return failf("this node is already a member of a cluster, with %s", s.identity.Roster).
 		withHint("to leave that cluster, run yacron2 cluster remove %s on a member; if no other member remains, stop the agent and delete %s",
-			shellJoin(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
+			shell.Join(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
 }
 
 // howToRejoin is the advice for a member that has lost its data directory.
 func (s *nodeSetup) howToRejoin() string {
-	return "if this host was reinstalled, run yacron2 cluster invite -replace " + shellJoin(s.name) +
+	return "if this host was reinstalled, run yacron2 cluster invite -replace " + shell.Join(s.name) +
 		" on a voter, and pass the token to yacron2 cluster join here"
 }

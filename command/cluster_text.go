@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // quorumText says whether there is a majority, and by how much.
@@ -58,7 +59,7 @@ func conflicts(c *api.Cluster) []string {
 		list = append(list, "two processes use the node name "+strings.Join(c.ConflictNames, ", "))
 	}
 	if c.SizeConflict {
-		sizes := strings.Join(each(c.ConflictingSizes, strconv.Itoa), ", ")
+		sizes := strings.Join(lists.Map(c.ConflictingSizes, strconv.Itoa), ", ")
 		list = append(list, fmt.Sprintf("peers count %s nodes, this node counts %d", sizes, c.ClusterSize))
 	}
 	if c.PolicyConflict {
@@ -85,7 +86,7 @@ func clusterOff(e Env, cluster *api.Cluster) bool {
 
 // advice returns the texts of health.Advise.
 func advice(c *api.Cluster) []string {
-	return each(health.Advise(c, nil), func(a health.Advice) string { return a.Text })
+	return lists.Map(health.Advise(c, nil), func(a health.Advice) string { return a.Text })
 }
 
 // advise prints the result of advice under a heading.

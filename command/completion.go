@@ -11,6 +11,7 @@ import (
 	"github.com/posener/complete"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // shells maps each shell to its script; PATH stands for this program. A shell asks by
@@ -53,9 +54,9 @@ from the agent at `+envAddress+`. To enable it in new shells:
 // completionScript returns the script of the named shell for the program at a path.
 func completionScript(name, path string) string {
 	if name != "fish" { // complete -C takes a command line, which is parsed again
-		path = shellJoin(path)
+		path = shell.Join(path)
 	}
-	return strings.ReplaceAll(shells[name], "PATH", shellJoin(path))
+	return strings.ReplaceAll(shells[name], "PATH", shell.Join(path))
 }
 
 // AutocompleteArgs completes the arguments of the command.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -65,7 +66,7 @@ func TestCompletionScripts(t *testing.T) {
 			t.Errorf("%s: the program's path is missing: %s", shell, r.out)
 		}
 	}
-	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shellJoin(os.Args[0])+" yacron2\n" {
+	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shell.Join(os.Args[0])+" yacron2\n" {
 		t.Errorf("bash: %s", r.out)
 	}
 	run(t, nil, "completion", "csh").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func configShowCommand(c *command) action {
@@ -56,7 +57,7 @@ It covers keys, types and ranges. yacron2 validate checks everything.`)
 
 // printValues prints a table of configuration values. The value is the last column, because some values are long.
 func printValues(e Env, list []config.Value) {
-	e.table([]string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
+	e.table([]string{"KEY", "FROM", "VALUE"}, lists.Map(list, func(v config.Value) []string {
 		return []string{v.Key, v.Origin.String(), valueText(v.Text)}
 	}))
 }

@@ -110,7 +110,7 @@ func translate(args []string, env Env) ([]string, error) {
 	case level != "":
 		out = append(out, "-log-level", daemonLevels[level])
 	}
-	env.hintf("legacy syntax; the current form is: yacron2 %s", shellJoin(out...))
+	env.hintf("legacy syntax; the current form is: yacron2 %s", shell.Join(out...))
 	return out, nil
 }
 
@@ -121,6 +121,3 @@ func optionWords(name, value string) []string {
 	}
 	return []string{name, value}
 }
-
-// shellJoin writes a command line so that it can be pasted.
-func shellJoin(args ...string) string { return shell.Join(args...) }

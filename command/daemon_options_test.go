@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 func TestTranslate(t *testing.T) {
@@ -90,7 +92,7 @@ func TestShellJoin(t *testing.T) {
 		`'a b' '' '$c'`: {"a b", "", "$c"},
 		`'it'\''s'`:     {"it's"},
 	} {
-		if got := shellJoin(args...); got != want {
+		if got := shell.Join(args...); got != want {
 			t.Errorf("%q became %s, want %s", args, got, want)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // dateHelp ends the help of each option that resolveAt reads.
@@ -25,7 +27,7 @@ const (
 )
 
 // resolveAt returns the firing or round that the option -at names. A time names itself. For a date, see day.choose.
-func (c *command) resolveAt(ctx context.Context, at bound, target dateTarget) (time.Time, error) {
+func (c *command) resolveAt(ctx context.Context, at timetext.Bound, target dateTarget) (time.Time, error) {
 	if !at.IsDate {
 		return at.Time, nil
 	}
@@ -55,7 +57,7 @@ func (c *command) resolveAt(ctx context.Context, at bound, target dateTarget) (t
 	if err != nil {
 		return time.Time{}, err
 	}
-	found := d.filter(append(archived, each(chain.Rounds, timeOf)...))
+	found := d.filter(append(archived, lists.Map(chain.Rounds, timeOf)...))
 	if target == anyFiring || dueAtMidnight || !slices.ContainsFunc(found, d.contains) {
 		found = d.filter(append(found, due...))
 	}
@@ -80,7 +82,7 @@ func zoneOf(job *api.Job) (*time.Location, error) {
 
 // day is a date in the time zone of a job.
 type day struct {
-	date bound // Its time is midnight UTC, which is the exact match.
+	date timetext.Bound // Its time is midnight UTC, which is the exact match.
 	zone *time.Location
 	job  string
 }
@@ -155,7 +157,7 @@ func (c *command) dueFirings(ctx context.Context, job string, d day) ([]time.Tim
 	if err != nil {
 		return nil, err
 	}
-	due := each(append(atMidnight.Firings, onDay.Firings...), func(f api.Firing) time.Time { return f.At.Time })
+	due := lists.Map(append(atMidnight.Firings, onDay.Firings...), func(f api.Firing) time.Time { return f.At.Time })
 	return d.filter(slices.DeleteFunc(due, c.Now().Before)), nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -143,7 +144,7 @@ jobs:
 
 func TestFiringsOfMissedRecords(t *testing.T) {
 	due := []time.Time{noon, noon.Add(time.Hour), noon.Add(2 * time.Hour), noon.Add(3 * time.Hour)}
-	d := day{date: bound{Time: noon.Truncate(24 * time.Hour), IsDate: true}, zone: time.UTC}
+	d := day{date: timetext.Bound{Time: noon.Truncate(24 * time.Hour), IsDate: true}, zone: time.UTC}
 	firings := func(m api.Missed) []time.Time { return d.filter(firingsOf(&api.RunRecord{Missed: &m}, due)) }
 	assert.Equal(t, due[1:2], firings(api.Missed{Firing: api.At(due[1])}), "one missed firing")
 	assert.Equal(t, due[1:3], firings(api.Missed{First: api.At(due[1]), Firing: api.At(due[2]), Count: 2}), "several missed firings")

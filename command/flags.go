@@ -180,8 +180,8 @@ func isDate(value string) bool {
 }
 
 // bound adds an option that accepts the same formats as parseInstant, but treats a date as a whole day.
-func (f flagSet) bound(name, usage string) *bound {
-	b := new(bound)
+func (f flagSet) bound(name, usage string) *timetext.Bound {
+	b := new(timetext.Bound)
 	f.Func(name, usage, func(value string) (err error) {
 		b.Time, err = parseInstant(value)
 		b.IsDate = isDate(value)

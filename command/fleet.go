@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func fleetCommand(c *command) action {
@@ -27,7 +28,7 @@ only with the gossip backend.`)
 				c.printf("This agent has no data from other nodes: yacron2 jobs shows its own jobs.\n")
 			})
 		}
-		c.table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
+		c.table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, lists.Map(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
 		var names []string
 		for _, n := range fleet.Nodes {
 			names = slices.AppendSeq(names, maps.Keys(n.Jobs))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // conditionLabels name the kinds of conditions in why and job show.
@@ -49,7 +50,7 @@ func blocksText(c api.Condition) string {
 // dismissalRows returns a row for each of the newest dismissals.
 func dismissalRows(dismissals []api.Dismissal) [][2]string {
 	const shown = 3
-	return each(dismissals[max(0, len(dismissals)-shown):], func(d api.Dismissal) [2]string {
+	return lists.Map(dismissals[max(0, len(dismissals)-shown):], func(d api.Dismissal) [2]string {
 		what := join(", and ", textIf(!d.First.IsZero(), spanText(d.First, d.Last)), textIf(d.Manual, "manual runs up to "+instantText(d.UpTo)))
 		return [2]string{"Dismissed", what + prefixed(", by ", d.By) + ": " + d.Note}
 	})
@@ -100,5 +101,5 @@ func pauseOf(j *api.Job) *api.Pause {
 
 // pausedNodes lists the nodes that have their own pause of a job.
 func pausedNodes(j *api.Job) string {
-	return strings.Join(each(j.PausedOn, func(p api.Pause) string { return p.Node }), ", ")
+	return strings.Join(lists.Map(j.PausedOn, func(p api.Pause) string { return p.Node }), ", ")
 }

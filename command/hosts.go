@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // listedHosts is the maximum number of host or job names that a message lists.
@@ -117,7 +118,7 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
 	}
 	grouped, _ := c.client.GroupedJobs(ctx) // only for the wording
-	known := slices.Concat(grouped.Jobs, each(grouped.Groups, func(g api.JobGroup) api.Job { return g.Sample }))
+	known := slices.Concat(grouped.Jobs, lists.Map(grouped.Groups, func(g api.JobGroup) api.Job { return g.Sample }))
 	for _, job := range known {
 		if slices.Contains(job.FormerNames, c.job) {
 			return failf("the job %q was renamed to %q", c.job, job.Name).withHint("repeat the command with the new name")
@@ -193,7 +194,7 @@ func lackedJobsAdvice(differences []api.Differences) string {
 			add(job+not, d.Node)
 		}
 	}
-	jobs := each(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
+	jobs := lists.Map(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
 	return textIf(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+namesText(jobs, listedHosts)+
 		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
 }

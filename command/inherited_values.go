@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // The agent gives a repeat the values that a user has set for the earlier run of the firing. This file finds these
@@ -61,7 +62,7 @@ func (i inheritance) options() string {
 	for _, name := range slices.Sorted(maps.Keys(i.values)) {
 		args = append(args, "-set", name+"="+i.values[name])
 	}
-	return shellJoin(args...)
+	return shell.Join(args...)
 }
 
 func (c *command) printInheritance(i inheritance) {

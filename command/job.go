@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -78,7 +79,7 @@ func printJob(e Env, job *api.Job) {
 		label = "Script"
 	}
 	add(label, cmp.Or(shell.Join(job.Argv...), job.Command, textIf(job.Remote, "(only its host shows it)")))
-	add("Files", strings.Join(each(job.Files, fileText), "\n"))
+	add("Files", strings.Join(lists.Map(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))
 	add("State", zone.convert(stateText(job, e.Now())))

@@ -170,13 +170,13 @@ func (c *command) cancelOnAll(ctx context.Context) error {
 func (c *command) nodesOfRemovedRuns(ctx context.Context) []string {
 	runs, _ := c.client.RemovedRuns(ctx) // the next request reports an error
 	runs = slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return r.Job != c.job })
-	return lists.Distinct(each(runs, func(r api.RemovedRun) string { return r.Node }))
+	return lists.Distinct(lists.Map(runs, func(r api.RemovedRun) string { return r.Node }))
 }
 
 // runningNodes returns the nodes on which the job in the arguments is running.
 func (c *command) runningNodes(ctx context.Context) ([]string, error) {
 	job, err := c.client.AllNodes().Job(ctx, c.job)
-	nodes := each(job.RunningOn, func(r api.RunningRun) string { return r.Node })
+	nodes := lists.Map(job.RunningOn, func(r api.RunningRun) string { return r.Node })
 	slices.Sort(nodes)
 	return slices.Compact(nodes), err
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // cancelRun ends one run of the job in the arguments, and waits for its end.
@@ -36,7 +37,7 @@ func (c *command) nodeOfRun(ctx context.Context, id string) (string, error) {
 		if err := c.checkNames(ctx, []string{c.job}); err != nil {
 			return "", err // An unknown job has the same status as an unknown run.
 		}
-		return "", failf("%s has no run %q", c.job, id).withHint("%s lists the runs in progress", shellJoin("yacron2", "runs", c.job, "-at", "now"))
+		return "", failf("%s has no run %q", c.job, id).withHint("%s lists the runs in progress", shell.Join("yacron2", "runs", c.job, "-at", "now"))
 	case err != nil:
 		return "", err
 	case record.Running == nil:

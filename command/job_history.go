@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func jobHistoryCommand(c *command) action {
@@ -98,14 +99,14 @@ func (c *command) readRuns(ctx context.Context, recent *api.Runs, q api.RunQuery
 
 // printMissed lists firings that did not run, if there are any.
 func printMissed(e Env, list []api.Missed, zone jobZone) {
-	e.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
+	e.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, lists.Map(list, func(m api.Missed) []string {
 		return []string{zone.convert(firingsText(m.First, m.Firing, m.Count)), m.Code, m.Node, zone.convert(m.Reason)}
 	}))
 }
 
 // printRuns lists finished runs, if there are any.
 func printRuns(e Env, runs []api.Run, zone jobZone) {
-	e.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
+	e.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, lists.Map(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
 			exit = codeText(*r.ExitCode)

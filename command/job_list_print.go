@@ -16,7 +16,7 @@ func printJobs(e Env, jobs []api.Job, now time.Time, isAlone bool) {
 		return
 	}
 	zones := make(zoneCache)
-	rows := each(worstHostsFirst(jobs), func(j api.Job) []string {
+	rows := lists.Map(worstHostsFirst(jobs), func(j api.Job) []string {
 		zone := zones.of(&j)
 		if isAlone {
 			j = withoutNodes(j)
@@ -72,7 +72,7 @@ func withoutNodes(j api.Job) api.Job {
 		j.LastRun.Node = ""
 	}
 	j.FailingOn = nil
-	j.RunningOn = each(j.RunningOn, func(r api.RunningRun) api.RunningRun {
+	j.RunningOn = lists.Map(j.RunningOn, func(r api.RunningRun) api.RunningRun {
 		r.Node = ""
 		return r
 	})

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func TestJobListSelectsJobs(t *testing.T) {
@@ -27,7 +28,7 @@ func TestJobListSelectsJobs(t *testing.T) {
 		"-match none*":           "",
 	} {
 		jobs := runJSON[[]api.Job](t, env, "job list "+options, exitOK)
-		assert.Equal(t, want, strings.Join(each(jobs, func(j api.Job) string { return j.Name + prefixed("@", j.Host) }), " "), options)
+		assert.Equal(t, want, strings.Join(lists.Map(jobs, func(j api.Job) string { return j.Name + prefixed("@", j.Host) }), " "), options)
 	}
 	run(t, env, "job", "list", "-match", "none*").expect(t, exitOK, []string{"No job matches."}, []string{"no job matches none*"})
 	run(t, env, "job", "list", "-node", "wbe01").expect(t, exitFailed, nil, []string{`no node has the name "wbe01"`})

@@ -108,8 +108,8 @@ func (w *pauseWait) printIdle(until api.Instant) {
 
 // awaitedText lists the runs and the nodes that the command waits for.
 func awaitedText(p *api.PauseProgress) string {
-	runs := each(p.Running, func(r api.JobOnNode) string { return r.Job + " on " + r.Node })
-	nodes := each(p.Unconfirmed, func(n api.UnconfirmedNode) string { return "node " + n.Node })
+	runs := lists.Map(p.Running, func(r api.JobOnNode) string { return r.Job + " on " + r.Node })
+	nodes := lists.Map(p.Unconfirmed, func(n api.UnconfirmedNode) string { return "node " + n.Node })
 	return plain(namesText(lists.Distinct(append(runs, nodes...)), listedHosts))
 }
 

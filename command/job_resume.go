@@ -79,7 +79,7 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 	}
 	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
 	after, _ := c.pausesOfJob(ctx)
-	remaining := each(append(unaware, after...), func(p api.Pause) string { return health.PauseText(&p) })
+	remaining := lists.Map(append(unaware, after...), func(p api.Pause) string { return health.PauseText(&p) })
 	for _, pause := range lists.Distinct(remaining) {
 		c.warnf("%s is still paused %s", c.job, pause)
 	}

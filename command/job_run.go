@@ -8,15 +8,17 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // jobRun starts a job now, or runs past firings.
 type jobRun struct {
 	*command
-	at          *bound
-	from, to    *bound
+	at          *timetext.Bound
+	from, to    *timetext.Bound
 	again, wait bool
 	autoApprove bool
 	set         map[string]string // parameters
@@ -224,7 +226,7 @@ func (c *jobRun) firingsOfSpan(ctx context.Context) ([]time.Time, error) {
 	case maxBackfill:
 		return nil, usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
 	}
-	return each(firings, func(f api.Firing) time.Time { return f.At.Time }), nil
+	return lists.Map(firings, func(f api.Firing) time.Time { return f.At.Time }), nil
 }
 
 // backfill lists the firings of a span and runs them, one after the other.
@@ -236,7 +238,7 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	if err := c.checkRepeat(ctx, firings...); err != nil {
 		return err
 	}
-	texts := each(firings, func(at time.Time) string { return instantText(api.At(at)) })
+	texts := lists.Map(firings, func(at time.Time) string { return instantText(api.At(at)) })
 	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), texts[0], texts[len(texts)-1])
 	for _, text := range texts {
 		c.printf("  %s\n", text)

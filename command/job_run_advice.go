@@ -18,7 +18,7 @@ func (c *jobRun) commandLine(options, set []string) string {
 	var last []string // A name that looks like an option must follow all options.
 	if shell.LooksLikeOption(c.job) {
 		args = slices.Concat([]string{"yacron2"}, strings.Fields(c.name), options)
-		last = []string{"--", shellJoin(c.job)}
+		last = []string{"--", shell.Join(c.job)}
 	}
 	if c.wait {
 		args = append(args, "-wait")
@@ -28,7 +28,7 @@ func (c *jobRun) commandLine(options, set []string) string {
 			args = append(args, "-"+name, c.flags.Lookup(name).Value.String())
 		}
 	}
-	words := append([]string{shellJoin(args...)}, set...)
+	words := append([]string{shell.Join(args...)}, set...)
 	if c.hasToken {
 		words = append(words, "-token "+placeholder)
 	}
@@ -43,12 +43,12 @@ func setOptions(values map[string]string, hidden []string) (options []string) {
 		if value := values[name]; plain(value) != value {
 			hidden = append(hidden, name)
 		} else {
-			options = append(options, shellJoin("-set", name+"="+value))
+			options = append(options, shell.Join("-set", name+"="+value))
 		}
 	}
 	slices.Sort(hidden)
 	for _, name := range slices.Compact(hidden) {
-		options = append(options, shellJoin("-set", name+"=")+placeholder)
+		options = append(options, shell.Join("-set", name+"=")+placeholder)
 	}
 	return options
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const invoiceJob = `
@@ -19,7 +20,7 @@ const invoiceJob = `
 
 // advisedCommands returns the commands in the hints of a result, without the name of the program.
 func advisedCommands(r result) []string {
-	return each(regexp.MustCompile(`(?m)^hint: .*: yacron2 (.*)$`).FindAllStringSubmatch(r.err, -1), func(match []string) string { return match[1] })
+	return lists.Map(regexp.MustCompile(`(?m)^hint: .*: yacron2 (.*)$`).FindAllStringSubmatch(r.err, -1), func(match []string) string { return match[1] })
 }
 
 func TestAgainAfterASuccessNeedsTheValues(t *testing.T) {

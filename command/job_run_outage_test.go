@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // The moments at which an outage can begin.
@@ -219,7 +220,7 @@ func TestRollSurvivesAnOutage(t *testing.T) {
 			t.Parallel()
 			var results []startResult
 			c.run(t, "-node web -batch 1 -max-failures 1 -format=json").decode(t, &results)
-			assert.Equal(t, strings.Fields(c.results), each(results, func(r startResult) string { return r.Result }), "results")
+			assert.Equal(t, strings.Fields(c.results), lists.Map(results, func(r startResult) string { return r.Result }), "results")
 			assert.Equal(t, strings.Split(c.started, ","), c.starts, "starts")
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timing"
 )
@@ -83,7 +84,7 @@ func (c *jobRun) roll(ctx context.Context, to targets) error {
 		hosts = append(hosts, notStartedOn(node, rollAway))
 	}
 	slices.SortFunc(hosts, func(a, b rolledHost) int { return cmp.Compare(a.Node, b.Node) })
-	c.results = each(hosts, func(h rolledHost) startResult { return h.startResult })
+	c.results = lists.Map(hosts, func(h rolledHost) startResult { return h.startResult })
 	return c.reportRoll(to.cluster, hosts, ctx.Err() != nil)
 }
 

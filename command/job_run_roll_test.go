@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // scriptedHosts answers like a voter whose workers have the tag web. The end of a worker's name says how the worker
@@ -127,8 +128,8 @@ func TestRollResults(t *testing.T) {
 			t.Parallel()
 			hosts := &scriptedHosts{job: api.Job{Name: "j", Nodes: []string{"web"}}, names: strings.Fields(c.hosts)}
 			results := runJSON[[]startResult](t, map[string]string{envAddress: hosts.serve(t)}, "job run j -node web "+c.options, c.code)
-			assert.Equal(t, slices.Sorted(slices.Values(hosts.names)), each(results, func(r startResult) string { return r.Node }), "hosts")
-			assert.Equal(t, strings.Fields(c.want), each(results, func(r startResult) string { return r.Result }), "results")
+			assert.Equal(t, slices.Sorted(slices.Values(hosts.names)), lists.Map(results, func(r startResult) string { return r.Node }), "hosts")
+			assert.Equal(t, strings.Fields(c.want), lists.Map(results, func(r startResult) string { return r.Result }), "results")
 		})
 	}
 }
@@ -228,5 +229,5 @@ func TestRollRejectsInvalidUsage(t *testing.T) {
 func TestWaitFindsEachRunByItsID(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: []string{"a", "b-fails"}}
 	results := runJSON[[]startResult](t, map[string]string{envAddress: hosts.serve(t)}, "job run j -node web -wait", 7)
-	assert.Equal(t, []string{"run-a", "run-b-fails"}, each(results, func(r startResult) string { return r.Run.ID }), "runs")
+	assert.Equal(t, []string{"run-a", "run-b-fails"}, lists.Map(results, func(r startResult) string { return r.Run.ID }), "runs")
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func TestRunStartsASelection(t *testing.T) {
@@ -22,6 +23,6 @@ func TestRunStartsASelection(t *testing.T) {
 	w.run("run export-a export-b").expect(t, exitOK, []string{"Started export-a", "Started export-b"}, nil)
 
 	results := runJSON[[]startResult](t, w.env, "run -wait -auto-approve -label team=billing", exitFailed)
-	outcomes := each(results, func(r startResult) string { return r.Job + " " + r.Run.Outcome })
+	outcomes := lists.Map(results, func(r startResult) string { return r.Job + " " + r.Run.Outcome })
 	assert.Equal(t, []string{"invoices failure", "export-a success"}, outcomes, "results")
 }

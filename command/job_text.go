@@ -9,10 +9,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
-func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) string { return j.Name }) }
+func jobNames(jobs []api.Job) []string {
+	return lists.Map(jobs, func(j api.Job) string { return j.Name })
+}
 
 const blockedText = "skipped until a manual run succeeds"
 
@@ -108,7 +111,7 @@ func runningText(j *api.Job) string {
 			nodes = append(nodes, r.Node)
 		}
 	}
-	pids := textIf(len(nodes) < 2, strings.Join(each(j.PIDs, strconv.Itoa), ", "))
+	pids := textIf(len(nodes) < 2, strings.Join(lists.Map(j.PIDs, strconv.Itoa), ", "))
 	return "running" + prefixed(" on ", strings.Join(nodes, ", ")) + prefixed(", pid ", pids)
 }
 

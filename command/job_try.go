@@ -16,6 +16,8 @@ import (
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
 	reporting "github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -31,7 +33,7 @@ const servicePath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 type jobTry struct {
 	*command
 	source   *source
-	at       *bound
+	at       *timetext.Bound
 	set      map[string]string // parameters
 	printEnv bool
 	inherit  bool
@@ -96,7 +98,7 @@ func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 	exists := func(path string) bool { _, err := os.Stat(path); return err == nil }
 	if len(c.args) == 1 && exists(c.job) && !exists(c.args[0]) {
 		return nil, nil, usagef("there is no file %q", c.args[0]).
-			withHint("the job comes first: %s", shellJoin("yacron2", "job", "try", c.args[0], c.job))
+			withHint("the job comes first: %s", shell.Join("yacron2", "job", "try", c.args[0], c.job))
 	}
 	if err := c.source.resolve(c.command); err != nil {
 		return nil, nil, err
@@ -108,7 +110,7 @@ func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 	nameOf := func(j *jobspec.Job) string { return j.Name }
 	job, err := findJob(cfg.Jobs, c.job, nameOf)
 	if err != nil {
-		return nil, nil, c.explain(err).withHint("its jobs: %s", cmp.Or(namesText(each(cfg.Jobs, nameOf), listedHosts), "none"))
+		return nil, nil, c.explain(err).withHint("its jobs: %s", cmp.Or(namesText(lists.Map(cfg.Jobs, nameOf), listedHosts), "none"))
 	}
 	aboutOthers := func(d config.Diagnostic) bool { return d.Job != c.job && d.More == 0 }
 	_ = slices.DeleteFunc(diags.Warnings(), aboutOthers).Render(c.Stderr)
@@ -185,7 +187,7 @@ func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview
 	cause, notes := record.Explain()
 	took := secondsText(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
 	outcome, repeats := record.Outcome, labelledLines("Would retry", retriesText(finished.Job, record))
-	sends := cmp.Or(strings.Join(each(reports, previewText), "\n"), "no report")
+	sends := cmp.Or(strings.Join(lists.Map(reports, previewText), "\n"), "no report")
 	if record.Code == history.NotReady {
 		outcome, repeats = history.NotYet, labelledLines("Would poll", pollText(finished.Job.Poll))
 		sends = textIf(len(reports) > 0, "nothing now; after the last poll:\n") + sends
@@ -208,7 +210,7 @@ func writtenText(job *jobspec.Job, record *history.Run) string {
 		return "nothing is kept, because no step names this job in from"
 	}
 	written := record.RecordedValues().Output
-	return strings.Join(each(slices.Sorted(maps.Keys(written)), func(name string) string { return name + "=" + written[name] }), "\n")
+	return strings.Join(lists.Map(slices.Sorted(maps.Keys(written)), func(name string) string { return name + "=" + written[name] }), "\n")
 }
 
 // pollText explains the outcome not-yet.

@@ -12,7 +12,9 @@ import (
 
 	"github.com/yacron2/yacron2/agent/registry"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // This file finds the agent for a command without -address.
@@ -79,7 +81,7 @@ func listensAt(address string) func(registry.Agent) bool {
 
 // otherAgents describes the agents that the command does not ask.
 func (c *command) otherAgents() []string {
-	return each(slices.DeleteFunc(slices.Clone(c.local.all), listensAt(c.local.address)), agentText)
+	return lists.Map(slices.DeleteFunc(slices.Clone(c.local.all), listensAt(c.local.address)), agentText)
 }
 
 // agentText describes an agent, with the option that selects it.
@@ -87,7 +89,7 @@ func agentText(a registry.Agent) string {
 	if len(a.Addresses) == 0 {
 		return a.String() + ", which has no API"
 	}
-	option := shellJoin("-address", a.Addresses[0])
+	option := shell.Join("-address", a.Addresses[0])
 	if a.PID == 0 {
 		return option
 	}
@@ -113,7 +115,7 @@ func (c *command) checkOneAgent() error {
 	}
 	if c.uses == changesAgent {
 		several := usagef("%d agents are running: choose one with -address or %s", len(c.local.all), envAddress)
-		several.hints = each(c.local.all, agentText)
+		several.hints = lists.Map(c.local.all, agentText)
 		return several
 	}
 	if !c.namesOtherAgents {

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func membersCommand(c *command) action {
@@ -66,7 +67,7 @@ configured cluster is not running, 2 invalid usage.`)
 			if !clusterOff(c.Env, &cluster) {
 				printHeadline(c.Env, &cluster)
 				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "OWNS", "TAGS", "LAST ERROR"}
-				rows := each(result.Members, func(m member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
+				rows := lists.Map(result.Members, func(m member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
 				c.table(header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
 				printDifferences(c.Env, result.Differences)
 				advise(c.Env, result.Advice)
@@ -213,7 +214,7 @@ func clockText(c *api.Clock) string {
 // ownersText says how many jobs each node owns, as in "a (2 jobs), b (1 job)".
 func ownersText(ownedJobs map[string]int) string {
 	nodes := slices.Sorted(maps.Keys(ownedJobs))
-	return strings.Join(each(nodes, func(node string) string { return node + " (" + count(ownedJobs[node], "job") + ")" }), ", ")
+	return strings.Join(lists.Map(nodes, func(node string) string { return node + " (" + count(ownedJobs[node], "job") + ")" }), ", ")
 }
 
 func printHeadline(e Env, cluster *api.Cluster) {

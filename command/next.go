@@ -11,6 +11,8 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -109,7 +111,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 		}
 		return c.show(firings, nil, func() {
 			c.printOwed(ctx, *name)
-			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, each(firings, func(f firing) []string {
+			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, lists.Map(firings, func(f firing) []string {
 				return []string{instantText(f.At), localText(f.Local), string(f.Zone), f.Job, string(f.Note)}
 			}), noFirings)
 		})
@@ -146,7 +148,7 @@ const maxUpcoming = 10_000
 
 // firingWindow selects the firings to list.
 type firingWindow struct {
-	from, to bound // to is zero if only limit ends the list
+	from, to timetext.Bound // to is zero if only limit ends the list
 	limit    int
 }
 
@@ -226,7 +228,7 @@ func (c *command) printOwed(ctx context.Context, job string) {
 
 // printPreview lists the firings of the schedule in -schedule, and warnings about it.
 func printPreview(e Env, preview api.SchedulePreview) {
-	e.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, each(preview.Firings, func(f api.Firing) []string {
+	e.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, lists.Map(preview.Firings, func(f api.Firing) []string {
 		return []string{instantText(f.At), localText(f.Local), string(preview.Timezone), string(f.Note)}
 	}), noFirings)
 	if names := preview.Jobs; len(names) > 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -160,7 +161,7 @@ func hourlyJobs(n int) (jobs []*jobspec.Job) {
 func TestNextMergesManyJobs(t *testing.T) {
 	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	var got []string
-	for _, f := range (firingWindow{from: bound{Time: from}, limit: 5}).firings(hourlyJobs(180)) {
+	for _, f := range (firingWindow{from: timetext.Bound{Time: from}, limit: 5}).firings(hourlyJobs(180)) {
 		got = append(got, f.At.Format("15:04=")+f.Job)
 	}
 	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // drainPoll is how often node drain asks whether the node is done.
@@ -35,7 +36,7 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 		if err != nil {
 			return c.drainError(ctx, "drain", err)
 		}
-		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + plain(shellJoin(result.Node))
+		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + plain(shell.Join(result.Node))
 		if *detach {
 			c.printf("Draining %s. yacron2 members shows when it is done.\n%s\n", plain(result.Node), alerts)
 			return nil
@@ -113,7 +114,7 @@ func (c *command) drainError(ctx context.Context, subcommand string, err error) 
 		cluster, _ := c.client.Cluster(ctx) // only for the name in the hint
 		node := cmp.Or(strings.Join(c.args, ""), cluster.NodeName, "NODE")
 		return failf("a confined worker cannot %s any node, including itself", subcommand).
-			withHint("on a voter, run: %s", plain(shellJoin("yacron2", "node", subcommand, node)))
+			withHint("on a voter, run: %s", plain(shell.Join("yacron2", "node", subcommand, node)))
 	}
 	return ifNotFound(err, failf("the agent does not know that node").withHint("yacron2 members lists the nodes"))
 }
@@ -129,7 +130,7 @@ func drainOf(cluster *api.Cluster, node string) *api.Drain {
 // drainText describes a drained node.
 func drainText(cluster *api.Cluster, d api.Drain) string {
 	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
-		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shellJoin(d.Node)
+		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shell.Join(d.Node)
 	}
 	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +
 		prefixed(": it runs ", strings.Join(d.Running, ", "))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const oddlyNamedJobs = `
@@ -46,7 +47,7 @@ func TestNameWithAStarStartsOnlyItsJob(t *testing.T) {
 	w.run("run -wait -at 2026-02-01 report").requireCode(t, 3)
 	planned := func(selection string) []string {
 		plan := runJSON[repairReport](t, w.env, "repair -dry-run -from 2026-02-01 -to 2026-02-01 "+selection, exitOK).Plan
-		return each(plan.Work, func(work api.RepairWork) string { return work.Job })
+		return lists.Map(plan.Work, func(work api.RepairWork) string { return work.Job })
 	}
 	assert.Equal(t, []string{"rep*"}, planned("rep*"), "plan for the name")
 	assert.ElementsMatch(t, []string{"rep*", "report"}, planned("re*"), "plan for a pattern")

@@ -2,6 +2,8 @@ package command
 
 import (
 	"context"
+
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // This file implements the -node option of "why" and "job history" for shared jobs.
@@ -15,7 +17,7 @@ func (c *command) noteIgnoredNode(ctx context.Context) {
 	job, err := c.client.Job(ctx, c.job) // The next request reports an error.
 	if err == nil && job.Host == "" && !runsOnEachNode(&job) {
 		c.hintf("showing all nodes, because they share the firings of %s: %s lists its runs on that node",
-			c.job, shellJoin("yacron2", "runs", "-job", c.job, "-node", node))
+			c.job, shell.Join("yacron2", "runs", "-job", c.job, "-node", node))
 	}
 }
 

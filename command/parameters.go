@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // checkParameters refuses values that the agent would ignore, because the job has no parameters. If the start is
@@ -104,7 +105,7 @@ func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map
 		}
 	}
 	if len(unused) > 0 {
-		names := each(steps, func(s api.Step) string { return s.Name })
+		names := lists.Map(steps, func(s api.Step) string { return s.Name })
 		return nil, failf("%s is not a parameter of %s", slices.Min(slices.Collect(maps.Keys(unused))), strings.Join(names, " or ")).
 			withHint("-set applies to the jobs at which the repeat begins, and -from selects a different job")
 	}

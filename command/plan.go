@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -364,7 +365,7 @@ func settingText(text *string) string {
 }
 
 func instantsText(list []api.Instant) string {
-	return cmp.Or(strings.Join(each(list, instantText), ", "), "none")
+	return cmp.Or(strings.Join(lists.Map(list, instantText), ", "), "none")
 }
 
 // checkOlderMembers returns an error if a node of the previous release keeps the files from being applied.

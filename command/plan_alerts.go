@@ -71,7 +71,7 @@ func effectiveSection(sections []api.AlertSection, key string) (found api.AlertS
 }
 
 func routesOf(sections []api.AlertSection) []config.Route {
-	return each(effectiveSection(sections, "onProblem").Routes, func(r api.Route) config.Route {
+	return lists.Map(effectiveSection(sections, "onProblem").Routes, func(r api.Route) config.Route {
 		return config.Route{Name: r.Name, Selection: jobset.Selection{Patterns: r.Jobs, Labels: r.Labels}}
 	})
 }
@@ -136,7 +136,7 @@ func printAlertChanges(e Env, p plan) {
 		e.printf("\n")
 	}
 	for _, same := range lists.Group(p.Rerouted, func(m routeMove) string { return m.From + "\n" + m.To }) {
-		names := each(same, func(m routeMove) string { return m.Name })
+		names := lists.Map(same, func(m routeMove) string { return m.Name })
 		e.printf("Alerts move from %s to %s: %s\n\n", routeText(same[0].From), routeText(same[0].To), plain(namesText(names, listedMoves)))
 	}
 }

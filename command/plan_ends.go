@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -42,7 +43,7 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 	for _, d := range next {
 		nextJobs[d.Job.Name] = d.Job
 	}
-	added := each(p.namesWith(actionAdd), func(name string) *jobspec.Job { return nextJobs[name] })
+	added := lists.Map(p.namesWith(actionAdd), func(name string) *jobspec.Job { return nextJobs[name] })
 	var running []string
 	for _, j := range jobs {
 		change := vanishing[j.Name]

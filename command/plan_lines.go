@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/pmezard/go-difflib/difflib"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const (
@@ -87,7 +89,7 @@ func lineDifference(before, after []string, skipped int) (lines []string) {
 
 // signed puts a sign before lines. It quotes a line that ends with white space, which would be invisible.
 func signed(sign string, lines []string) []string {
-	return each(lines, func(line string) string {
+	return lists.Map(lines, func(line string) string {
 		if strings.TrimRight(line, " \t") != line {
 			line = strconv.Quote(line)
 		}

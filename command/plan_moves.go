@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -19,7 +20,7 @@ type jobMove struct {
 
 // chainNames returns the chain of each job.
 func chainNames(jobs []config.Definition) map[string]string {
-	return jobspec.ChainNames(each(jobs, func(d config.Definition) *jobspec.Job { return d.Job }))
+	return jobspec.ChainNames(lists.Map(jobs, func(d config.Definition) *jobspec.Job { return d.Job }))
 }
 
 // movesOf returns the current jobs that chains puts into another chain, by name. A chain whose first job is renamed

@@ -6,6 +6,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -14,10 +15,10 @@ func explainPlacement(e Env, members []api.TaggedNode, definitions []config.Defi
 	if len(members) == 0 {
 		return
 	}
-	hosts := each(members, func(m api.TaggedNode) health.Host {
+	hosts := lists.Map(members, func(m api.TaggedNode) health.Host {
 		return health.Host{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 	})
-	jobs := each(definitions, func(d config.Definition) *jobspec.Job { return d.Job })
+	jobs := lists.Map(definitions, func(d config.Definition) *jobspec.Job { return d.Job })
 	jobspec.Link(jobs)
 	for _, job := range jobs {
 		if job.Enabled {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // keyRenamedFrom is the key of a job that names its predecessor.
@@ -34,7 +35,7 @@ func (p *plan) addRenames(current *api.Definitions, next []config.Definition) {
 		case former != nil:
 			former.RenamedTo, former.Dropped = d.Job.Name, api.Work{}
 		case change != nil && change.Action == actionAdd && d.Job.Entry == nil: // a crontab cannot have the key
-			signature := jobSignature(each(d.Settings, func(s config.Setting) api.DefinedValue { return api.DefinedValue{Key: s.Key, Text: s.Text} }))
+			signature := jobSignature(lists.Map(d.Settings, func(s config.Setting) api.DefinedValue { return api.DefinedValue{Key: s.Key, Text: s.Text} }))
 			added[signature] = append(added[signature], change)
 			change.inHCL = strings.HasSuffix(d.Origin.File, ".hcl")
 		}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -190,7 +192,7 @@ func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
 
 // printPeriods prints the table of "status".
 func printPeriods(e Env, periods []api.PlannedPeriod) {
-	rows := each(periods[:min(len(periods), listedItems)], func(p api.PlannedPeriod) []string {
+	rows := lists.Map(periods[:min(len(periods), listedItems)], func(p api.PlannedPeriod) []string {
 		return []string{periodSubject(&p), instantText(p.From), instantText(p.Until), p.By, p.Note}
 	})
 	if left := len(periods) - len(rows); left > 0 {
@@ -229,5 +231,5 @@ func withdrawLine(p *api.PlannedPeriod) string {
 	case strings.HasPrefix(p.Job, "-"):
 		subject = []string{"--", p.Job}
 	}
-	return shellJoin(slices.Concat([]string{"yacron2", "resume"}, from, jobset.Options(p.Labels.Map()), subject)...)
+	return shell.Join(slices.Concat([]string{"yacron2", "resume"}, from, jobset.Options(p.Labels.Map()), subject)...)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -22,7 +23,7 @@ func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) 
 
 // printRemovedRuns prints up to limit runs, each with the command that ends it.
 func printRemovedRuns(e Env, runs []api.RemovedRun, limit int) {
-	rows := each(runs[:min(len(runs), limit)], func(r api.RemovedRun) []string {
+	rows := lists.Map(runs[:min(len(runs), limit)], func(r api.RemovedRun) []string {
 		return []string{r.Job, removedRunText(r, e.Now()), shell.Command("cancel", r.Job, "-node", r.Node)}
 	})
 	if left := len(runs) - len(rows); left > 0 {

@@ -80,8 +80,8 @@ Exit codes:
 }
 
 // pastBound adds an option for a bound that also accepts the forms of timetext.ParseTime, such as 3d.
-func (c *command) pastBound(name, usage string) *bound {
-	b := new(bound)
+func (c *command) pastBound(name, usage string) *timetext.Bound {
+	b := new(timetext.Bound)
 	c.flags.Func(name, usage, func(value string) (err error) {
 		b.Time, err = timetext.ParseTime(value, c.Now().UTC())
 		b.IsDate = isDate(value)

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -52,14 +53,14 @@ func (w workshop) outage(first, last int, jobs ...string) {
 
 // february returns some days of February 2026 in the form of workCommand.
 func february(days ...int) []string {
-	return each(days, func(day int) string { return fmt.Sprintf("2026-02-%02d", day) })
+	return lists.Map(days, func(day int) string { return fmt.Sprintf("2026-02-%02d", day) })
 }
 
 // plannedWork returns the job, the state, the first firing and the number of firings of each entry in a plan.
 func (w workshop) plannedWork(options string) []string {
 	w.t.Helper()
 	report := runJSON[repairReport](w.t, w.env, "repair -dry-run "+options, exitOK)
-	return each(report.Plan.Work, func(work api.RepairWork) string {
+	return lists.Map(report.Plan.Work, func(work api.RepairWork) string {
 		return fmt.Sprint(work.Job, " ", work.State, " ", work.First.UTC().Format(time.RFC3339), " ", work.Count)
 	})
 }
@@ -148,7 +149,7 @@ func TestRepairStopsAJobAtItsFirstNewFailure(t *testing.T) {
 	first.decode(t, &report)
 	assert.Len(t, report.Plan.Work, 2, "entries of the plan")
 	assert.Equal(t, []string{"export 10 repaired", "export 11 failed", "export 12 not-tried", "ledger 10 repaired", "ledger 11 repaired", "ledger 12 repaired"},
-		each(report.Results, func(r repairResult) string { return fmt.Sprint(r.Job, " ", r.Firing.Day(), " ", r.Result) }), "results")
+		lists.Map(report.Results, func(r repairResult) string { return fmt.Sprint(r.Job, " ", r.Firing.Day(), " ", r.Result) }), "results")
 	assert.Equal(t, february(10), w.words("export.done"), "successes of export")
 
 	w.remove("export.2026-02-11")

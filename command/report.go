@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func reportTestCommand(c *command) action {
@@ -52,7 +53,7 @@ func printReports(e Env, answers []api.ReportAnswer) {
 	if len(answers) == 0 {
 		return
 	}
-	e.table([]string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
+	e.table([]string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, lists.Map(answers, func(a api.ReportAnswer) []string {
 		result := "failed"
 		if a.Delivered {
 			result = "delivered"
@@ -61,7 +62,7 @@ func printReports(e Env, answers []api.ReportAnswer) {
 		route := textIf(a.Route != "", " (route "+a.Route+")")
 		return []string{a.Hook + route, a.Reporter, result, a.Answer + sender}
 	}))
-	untested := each(answers, func(a api.ReportAnswer) string { return a.Untested })
+	untested := lists.Map(answers, func(a api.ReportAnswer) string { return a.Untested })
 	slices.Sort(untested)
 	for _, text := range slices.Compact(untested) {
 		if text != "" {

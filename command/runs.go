@@ -17,6 +17,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // runsPerPage is the most that an agent sends at once.
@@ -179,7 +180,7 @@ func (p *runPrinter) table(records []api.RunRecord) {
 		_, _ = p.WriteString("no runs\n")
 		return
 	}
-	p.layout.print(p, each(records, p.cells))
+	p.layout.print(p, lists.Map(records, p.cells))
 }
 
 func (p *runPrinter) cells(r api.RunRecord) []string {

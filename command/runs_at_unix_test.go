@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // runNow is like run with the real clock, for an agent that runs jobs.
@@ -57,7 +58,7 @@ func TestFailedRuns(t *testing.T) {
 	runNow(env, "run", "*", "-y", "-wait").requireCode(t, exitFailed)
 	var records []api.RunRecord
 	runNow(env, "runs", "-failed", "-format=json").decode(t, &records)
-	assert.Equal(t, []string{"bad"}, each(records, func(r api.RunRecord) string { return r.Job }), "jobs")
+	assert.Equal(t, []string{"bad"}, lists.Map(records, func(r api.RunRecord) string { return r.Job }), "jobs")
 
 	for options, want := range map[string]string{
 		"-failed -status=lost": "-failed and -status are mutually exclusive",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // printRunSummary prints one row for each job of a query, the slowest first. limit is 0 for all jobs.
@@ -24,9 +25,9 @@ func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int
 		err = c.json(totals, "  ")
 	case formatCSV:
 		header := strings.Fields("job runs success failure cancelled lost missed median_duration max_duration")
-		err = csv.NewWriter(c.Stdout).WriteAll(append([][]string{header}, each(totals, totalFields)...))
+		err = csv.NewWriter(c.Stdout).WriteAll(append([][]string{header}, lists.Map(totals, totalFields)...))
 	default:
-		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, each(totals, totalCells), "no runs")
+		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, lists.Map(totals, totalCells), "no runs")
 	}
 	if len(totals) == 0 {
 		c.warnIfNoJobMatches(ctx)

@@ -87,7 +87,7 @@ func (c *command) checkSelection(ctx context.Context, found []api.Job, removed [
 	}
 	warning, err := c.compareSelection(all, removed)
 	if unknown, ok := errors.AsType[*jobset.UnknownError](err); ok && unknown.Label != "" {
-		known := lists.Distinct(slices.Concat(each(all, func(j api.Job) []string { return jobset.Pairs(j.Labels) })...))
+		known := lists.Distinct(slices.Concat(lists.Map(all, func(j api.Job) []string { return jobset.Pairs(j.Labels) })...))
 		return failf("%v%s", unknown, didYouMean(unknown.Label, known)).withHint("yacron2 job show JOB prints the labels of a job")
 	} else if ok {
 		c.job = unknown.Name

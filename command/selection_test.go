@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const labelledJobs = `
@@ -31,11 +32,11 @@ func TestCommandsSelectTheSameJobs(t *testing.T) {
 	} {
 		assert.Equal(t, want, jobNames(runJSON[[]api.Job](t, env, "job list "+selection, exitOK)), "job list %s", selection)
 		records := runJSON[[]api.RunRecord](t, env, "runs "+selection, exitOK)
-		assert.ElementsMatch(t, want, each(records, func(r api.RunRecord) string { return r.Job }), "runs %s", selection)
+		assert.ElementsMatch(t, want, lists.Map(records, func(r api.RunRecord) string { return r.Job }), "runs %s", selection)
 		totals := runJSON[[]api.RunTotal](t, env, "runs -summary "+selection, exitOK)
-		assert.ElementsMatch(t, want, each(totals, func(r api.RunTotal) string { return r.Name }), "runs -summary %s", selection)
+		assert.ElementsMatch(t, want, lists.Map(totals, func(r api.RunTotal) string { return r.Name }), "runs -summary %s", selection)
 		audit := runJSON[api.Audit](t, env, "audit "+selection, exitOK)
-		assert.ElementsMatch(t, want, each(audit.Jobs, func(j api.JobAudit) string { return j.Name }), "audit %s", selection)
+		assert.ElementsMatch(t, want, lists.Map(audit.Jobs, func(j api.JobAudit) string { return j.Name }), "audit %s", selection)
 
 		run(t, env, strings.Fields("pause "+selection)...).expect(t, exitOK, []string{"Paused"}, nil)
 		assert.Equal(t, want, pausedJobs(t, env), "pause %s", selection)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // maxSilence is the limit of the API.
@@ -167,7 +168,7 @@ func unsilenceLine(s api.Silence, options ...string) string {
 	if isImplied := s.Match == "*" && !s.Labels.IsZero(); s.Match != "" && !isImplied {
 		words = append(words, s.Match)
 	}
-	return shellJoin(words...)
+	return shell.Join(words...)
 }
 
 func silenceRow(s api.Silence) []string {

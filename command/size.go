@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const (
@@ -38,7 +39,7 @@ fault can affect several nodes.`)
 		}
 		return c.show(list, nil, func() {
 			skipped := "SKIPPED OF " + strconv.FormatFloat(*firings, 'f', -1, 64)
-			c.table([]string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, each(list, clusterSize.row))
+			c.table([]string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, lists.Map(list, clusterSize.row))
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // source holds the options that name the configuration.
@@ -77,7 +78,7 @@ func (s *source) load(c *command, read func(agent.Options) (*config.Config, conf
 
 // findJob returns the configured job with a name.
 func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err error) {
-	names := each(jobs, nameOf)
+	names := lists.Map(jobs, nameOf)
 	if i := slices.Index(names, name); i >= 0 {
 		return jobs[i], nil
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/command/sshrelay"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // This file has both ends of -address ssh://HOST.
@@ -38,7 +39,7 @@ func (c *command) connectOverSSH(ctx context.Context) (*api.Client, error) {
 	}
 	c.local = localAgents{address: fromHere(greeting.Address)}
 	for _, a := range greeting.Agents {
-		a.Addresses = each(a.Addresses, fromHere)
+		a.Addresses = lists.Map(a.Addresses, fromHere)
 		c.local.all = append(c.local.all, a)
 	}
 

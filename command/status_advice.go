@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -31,7 +32,7 @@ func (c *command) printRepairs(s *overall) {
 				lines = append(lines, item.repair)
 			}
 			if item.hosts > 0 && listHosts == "" {
-				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "jobs", "-match", item.Job)
+				listHosts = "To list all hosts of a job: " + shell.Join("yacron2", "jobs", "-match", item.Job)
 			}
 		}
 	}
@@ -39,7 +40,7 @@ func (c *command) printRepairs(s *overall) {
 		lines = append(lines, listHosts)
 	}
 	if len(lines) > 0 {
-		c.printf("\n%s\n", strings.Join(each(lines, plain), "\n"))
+		c.printf("\n%s\n", strings.Join(lists.Map(lines, plain), "\n"))
 	}
 }
 

@@ -20,12 +20,12 @@ func isLarge(c *api.Cluster) bool { return max(len(c.Peers), len(c.Roster)) > ma
 func nodesText(c *api.Cluster) string {
 	all := members(c)
 	if !isLarge(c) {
-		return strings.Join(each(all, memberSummary), ", ")
+		return strings.Join(lists.Map(all, memberSummary), ", ")
 	}
 	disagreeing := slices.DeleteFunc(slices.Clone(all), member.agrees)
 	counts := []string{fmt.Sprint(len(all)-len(disagreeing), " in agreement")}
 	for _, same := range lists.Group(disagreeing, func(m member) string { return m.Status }) {
-		counts = append(counts, fmt.Sprintf("%d %s (%s)", len(same), same[0].Status, namesText(each(same, member.name), listedHosts)))
+		counts = append(counts, fmt.Sprintf("%d %s (%s)", len(same), same[0].Status, namesText(lists.Map(same, member.name), listedHosts)))
 	}
 	return count(len(all), "node") + ": " + strings.Join(counts, ", ")
 }
@@ -37,9 +37,9 @@ func (m member) agrees() bool { return m.Status == api.PeerAgreed || m.Status ==
 // drainTexts describes each drained node, or only names the nodes if a large cluster has many.
 func drainTexts(c *api.Cluster) []string {
 	if isLarge(c) && len(c.Drained) > fewHosts {
-		return []string{nodeListText(each(c.Drained, func(d api.Drain) string { return d.Node }))}
+		return []string{nodeListText(lists.Map(c.Drained, func(d api.Drain) string { return d.Node }))}
 	}
-	return each(c.Drained, func(d api.Drain) string { return drainText(c, d) })
+	return lists.Map(c.Drained, func(d api.Drain) string { return drainText(c, d) })
 }
 
 // foldJobs returns the items for the list of jobs. It merges the items on the jobs that several hosts have under one
@@ -49,7 +49,7 @@ func foldJobs(items []statusItem) (folded []statusItem) {
 		name   string
 		shared bool
 	}
-	items = each(items, statusItem.splitByError)
+	items = lists.Map(items, statusItem.splitByError)
 	crowded := len(items) > listedItems
 	groups := lists.Group(items, func(n statusItem) key { return key{n.Job, n.Host == ""} })
 	if !crowded && !slices.ContainsFunc(groups, func(same []statusItem) bool { return len(same) > fewHosts }) {
@@ -86,12 +86,12 @@ func mergeByError(items []statusItem) statusItem {
 	}
 	slices.SortStableFunc(groups, func(a, b []statusItem) int { return cmp.Compare(len(b), len(a)) })
 	if len(groups) <= listedErrors {
-		return withOtherErrors(each(groups, mergeItems))
+		return withOtherErrors(lists.Map(groups, mergeItems))
 	}
 	rest := groups[listedErrors-1:]
 	last := mergeItems(slices.Concat(rest...))
 	last.text = count(len(rest), "other error") + ", such as " + last.text
-	return withOtherErrors(append(each(groups[:listedErrors-1], mergeItems), last))
+	return withOtherErrors(append(lists.Map(groups[:listedErrors-1], mergeItems), last))
 }
 
 // withOtherErrors returns the first item, with the others attached.
@@ -108,7 +108,7 @@ func mergeItems(items []statusItem) statusItem {
 	}
 	byCause := lists.Group(items, func(n statusItem) string { return errortext.Pattern(n.Host, n.cause) })
 	merged := slices.MaxFunc(byCause, func(a, b []statusItem) int { return cmp.Compare(len(a), len(b)) })[0]
-	others := each(items, func(n statusItem) string { return n.Host })
+	others := lists.Map(items, func(n statusItem) string { return n.Host })
 	others = slices.DeleteFunc(others, func(host string) bool { return host == merged.Host })
 	merged.hosts = len(items)
 	merged.text = textIf(!strings.Contains(merged.text, merged.Host), "on "+merged.Host+": ") + merged.text
@@ -130,8 +130,8 @@ func (s *overall) fold(texts []string) (lines []string) {
 		return texts
 	}
 	for _, same := range lists.Group(texts, s.topicOf) {
-		subjects := each(same, func(text string) subject { return s.subjects[text] })
-		hosts := lists.Distinct(each(subjects, func(about subject) string { return about.host }))
+		subjects := lists.Map(same, func(text string) subject { return s.subjects[text] })
+		hosts := lists.Distinct(lists.Map(subjects, func(about subject) string { return about.host }))
 		switch {
 		case len(hosts) <= fewHosts:
 			lines = append(lines, same...)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // largeCluster has three voters and the confined workers web01 to web40.
@@ -68,7 +69,7 @@ func TestJobsOfFewHostsShareARowOnlyToMakeRoom(t *testing.T) {
 		}
 	}
 	assert.Len(t, foldJobs(items[:6]), 6, "rows for six items")
-	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(items), statusItem.jobOnHost), "rows for nine items")
+	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, lists.Map(foldJobs(items), statusItem.jobOnHost), "rows for nine items")
 }
 
 // failingWith returns a failure as an agent sends it.
@@ -79,7 +80,7 @@ func failingWith(host, line string) api.Condition {
 func rowsOf(jobs ...api.Job) []string {
 	var s overall
 	s.addJobs(api.Overview{Notable: jobs}, noon)
-	return each(s.jobEntries(), func(e jobEntry) string { return e.jobs + " | " + strings.Join(e.causes, " | ") })
+	return lists.Map(s.jobEntries(), func(e jobEntry) string { return e.jobs + " | " + strings.Join(e.causes, " | ") })
 }
 
 func hostJobsFailingWith(lines ...string) (jobs []api.Job) {

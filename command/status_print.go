@@ -48,7 +48,7 @@ func (c *command) printStatus(s *overall) {
 	printRemovedRuns(c.Env, s.RemovedRuns, listedItems)
 	advise(c.Env, s.fold(s.Troubles))
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
-	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))
+	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, lists.Map(s.Silences, silenceRow))
 	printPeriods(c.Env, s.Planned)
 	c.printRepairs(s)
 }
@@ -164,13 +164,13 @@ func memberSummary(m member) string {
 // entriesOf returns the entries for some items. If there are too many, jobs with the same error share an entry. The entries
 // of a job's other errors do not count, so that they displace no job.
 func entriesOf(state string, c colour, items []statusItem) (entries []jobEntry) {
-	groups := each(items, func(n statusItem) []statusItem { return []statusItem{n} })
+	groups := lists.Map(items, func(n statusItem) []statusItem { return []statusItem{n} })
 	if len(items) > listedItems {
 		groups = lists.Group(items, func(n statusItem) string { return n.text + n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
 	}
 	left := len(items)
 	for _, same := range groups[:min(len(groups), listedItems)] {
-		entries = append(entries, jobEntry{state, namesText(each(same, statusItem.jobOnHost), 2), c, same[0].causes()})
+		entries = append(entries, jobEntry{state, namesText(lists.Map(same, statusItem.jobOnHost), 2), c, same[0].causes()})
 		for _, n := range same {
 			entries = append(entries, entriesOf(state, c, n.otherErrors)...)
 		}

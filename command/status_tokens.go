@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // noteTokens adds a note for each reusable token that expires soon. Such a token is usually part of a machine image or a
@@ -20,7 +21,7 @@ func (s *overall) noteTokens(ctx context.Context, client *api.Client, problems [
 	for _, i := range invitations {
 		if left := i.Expires.Sub(now); i.Reusable && left > 0 && left <= health.TokenWarningPeriod {
 			s.Notes = append(s.Notes, fmt.Sprintf("the reusable token for %s expires in %s; to replace it: yacron2 cluster invite %s -ttl 30d %s",
-				i.Name, leftText(left), invitationOptions(i), shellJoin(i.Name)))
+				i.Name, leftText(left), invitationOptions(i), shell.Join(i.Name)))
 			key := health.ExpiringToken(i.Name, i.Expires.Time, now).Key
 			problems = slices.DeleteFunc(problems, func(p api.OpenProblem) bool { return p.Key == key })
 		}

@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/agext/levenshtein"
+
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // commandGuesses maps names that people know from other programs to the commands that do the same here. A
@@ -111,7 +114,7 @@ func suggestCommand(all []*command, group, word string) string {
 	if len(inGroup) > 0 {
 		return suggestion(inGroup...)
 	}
-	return suggestion(each(meant, func(name string) string { return "yacron2 " + name })...)
+	return suggestion(lists.Map(meant, func(name string) string { return "yacron2 " + name })...)
 }
 
 // likelyCommands returns the full names of the commands that prefix+word may stand for. It tries the known guesses,
@@ -182,7 +185,7 @@ func misplacedOption(option string) error {
 func (c *command) unexpectedArgument(arg string) error {
 	meant := ""
 	if mayBeJob := arg != "list" && !strings.HasPrefix(arg, "-"); mayBeJob && c.flags.Lookup("job") != nil {
-		meant = suggestion("yacron2 " + c.name + " -job " + shellJoin(arg))
+		meant = suggestion("yacron2 " + c.name + " -job " + shell.Join(arg))
 	}
 	return usagef("unexpected argument %q%s", arg, meant)
 }
@@ -212,5 +215,5 @@ func suggestion(alternatives ...string) string {
 	if len(alternatives) == 0 {
 		return ""
 	}
-	return ", did you mean " + strings.Join(each(alternatives, strconv.Quote), " or ") + "?"
+	return ", did you mean " + strings.Join(lists.Map(alternatives, strconv.Quote), " or ") + "?"
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func TestSuggestions(t *testing.T) {
@@ -40,7 +42,7 @@ func TestSuggestions(t *testing.T) {
 
 func TestGuessesLeadToExistingNames(t *testing.T) {
 	all := commands(ProcessEnv())
-	names := each(all, func(c *command) string { return c.name })
+	names := lists.Map(all, func(c *command) string { return c.name })
 	for guess, meant := range commandGuesses {
 		if slices.Contains(names, guess) {
 			t.Errorf("the guess %q is a command", guess)

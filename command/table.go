@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // The name of a column decides what a terminal does with it.
@@ -93,8 +95,8 @@ func (t *table) print(w io.Writer, rows [][]string) {
 	if !t.hasBegun {
 		rows = append([][]string{t.header}, rows...)
 	}
-	rows = each(rows, func(row []string) []string {
-		return each(row, func(cell string) string { return cmp.Or(plain(cell), "-") })
+	rows = lists.Map(rows, func(row []string) []string {
+		return lists.Map(row, func(cell string) string { return cmp.Or(plain(cell), "-") })
 	})
 	isFitted := !t.hasBegun && t.style.width > 0
 	for _, c := range t.columns {
@@ -114,7 +116,7 @@ func (c *column) mayBeCut() bool { return slices.Contains(shortenedColumns, c.na
 
 // widen makes room for some rows. It ignores unusually long cells, unless fitting will cut them.
 func (c *column) widen(rows [][]string, isFitted bool) {
-	lengths := each(rows, func(row []string) int { return utf8.RuneCountInString(row[c.index]) })
+	lengths := lists.Map(rows, func(row []string) int { return utf8.RuneCountInString(row[c.index]) })
 	slices.Sort(lengths)
 	isSingleRow := len(rows) <= 2 // It stays aligned with its header.
 	for _, length := range lengths {

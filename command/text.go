@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // pairs prints a name and a value per line, aligned.
@@ -32,9 +31,6 @@ func labelledLines(label, text string) (rows [][2]string) {
 	}
 	return rows
 }
-
-// each converts the elements of a list.
-func each[T, U any](list []T, convert func(T) U) []U { return lists.Map(list, convert) }
 
 // prefixed returns text after a prefix, or "" if text is empty.
 func prefixed[T ~string](prefix string, text T) string {

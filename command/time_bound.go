@@ -9,11 +9,8 @@ import (
 // clockMargin is the margin for comparing times from the clocks of different machines.
 const clockMargin = time.Minute
 
-// bound is the value of an option such as -from. It is zero if the option was not given.
-type bound = timetext.Bound
-
 // boundOption returns the arguments that give a bound to an option, or none if the bound is zero.
-func boundOption(name string, b *bound) []string {
+func boundOption(name string, b *timetext.Bound) []string {
 	if b.IsZero() {
 		return nil
 	}

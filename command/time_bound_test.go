@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // A day begins at the first instant with its date, also where a clock change skips or repeats midnight.
@@ -18,7 +20,7 @@ func TestDayBounds(t *testing.T) {
 			t.Fatal(err)
 		}
 		for day := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC); day.Year() < 2022; day = day.AddDate(0, 0, 1) {
-			b := bound{Time: day, IsDate: true}
+			b := timetext.Bound{Time: day, IsDate: true}
 			within := func(at time.Time) bool { return at.In(zone).Day() == day.Day() }
 			if first := b.First(zone); !within(first) || within(first.Add(-1)) {
 				t.Errorf("got %s, want the first instant of %s in %s", first, day.Format(time.DateOnly), name)

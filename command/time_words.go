@@ -105,7 +105,7 @@ func (c *command) timeValue(o *timeOption, at time.Time) (value, meaning string)
 	case o.name == "at":
 		return at.Format(time.DateOnly), at.Format("Mon " + time.DateOnly)
 	case o.name == "to":
-		at = bound{Time: at, IsDate: true}.Last(at.Location())
+		at = timetext.Bound{Time: at, IsDate: true}.Last(at.Location())
 	case c.name == "next": // Its -from excludes the instant itself.
 		return at.Add(-time.Nanosecond).Format(time.RFC3339Nano), at.Format(layout)
 	}

@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // certFlags are the options that both kinds of certificate have.
@@ -95,7 +97,7 @@ Then create the node certificates with yacron2 tls cert create.`)
 			{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
 		})
 		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create%s -name NODE -dns HOST\n",
-			notAfter.UTC().Format(time.DateOnly), textIf(options.dir != ".", " -dir "+shellJoin(options.dir)))
+			notAfter.UTC().Format(time.DateOnly), textIf(options.dir != ".", " -dir "+shell.Join(options.dir)))
 		return nil
 	}
 }
@@ -201,7 +203,7 @@ func sameFile(path string, files ...string) bool {
 
 // certHosts returns the names and addresses for which a certificate is valid.
 func certHosts(cert *x509.Certificate) []string {
-	return slices.Concat(cert.DNSNames, each(cert.IPAddresses, net.IP.String))
+	return slices.Concat(cert.DNSNames, lists.Map(cert.IPAddresses, net.IP.String))
 }
 
 // absolute returns the path as the configuration needs it, wherever the agent starts.

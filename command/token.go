@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
@@ -60,7 +61,7 @@ token works once an agent has loaded these lines.`)
 		}
 		t.YAML = fmt.Sprintf("web:\n  tokens:\n    - name: %q\n      scope: %s\n      %s\n", *name, *scope, source)
 		if len(jobs) > 0 {
-			t.YAML += "      jobs: [" + strings.Join(each(jobs, strconv.Quote), ", ") + "]\n"
+			t.YAML += "      jobs: [" + strings.Join(lists.Map(jobs, strconv.Quote), ", ") + "]\n"
 		}
 		return c.show(t, nil, func() {
 			c.printf("Token: %s\n\nAdd it to the web section on each node%s, and run yacron2 reload:\n\n%s\n", t.Token, textIf(t.File != "", ", with the file"), t.YAML)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 func whyCommand(c *command) action {
@@ -72,7 +73,7 @@ func (c *command) fetchExplanation(ctx context.Context, why *api.Why, firing tim
 		return nil, err
 	}
 	if x.isUnmerged {
-		firings.Results = each(why.Runs, resultOfRun)
+		firings.Results = lists.Map(why.Runs, resultOfRun)
 	}
 	x.chooseLead(firings.Results)
 
@@ -145,7 +146,7 @@ func (c *command) lastLines(ctx context.Context, run string) []string {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	output, _ := c.client.Output(ctx, c.job, run) // The record still has the line that explains the failure.
-	return each(output.Lines, func(line api.LogLine) string { return line.Line })
+	return lists.Map(output.Lines, func(line api.LogLine) string { return line.Line })
 }
 
 // lastSuccessText says when the job last succeeded. If each host has its own firings, only the host of the lead counts.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -181,7 +182,7 @@ func (x *explanation) nextCommand() string {
 // standingRows says whether the work of one firing is done, or else names the firings that stay undone without being a problem.
 func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
 	if isOneFiring {
-		return each(standings, func(s api.Standing) [2]string {
+		return lists.Map(standings, func(s api.Standing) [2]string {
 			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
 			return [2]string{"Work", standingText(s.Standing) + prefixed(" on ", s.Node) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
 		})

@@ -26,7 +26,7 @@ func (x *explanation) printOthers(e Env) {
 		groups[len(groups)-1] = append(groups[len(groups)-1], r)
 	}
 	shown := groups[:min(len(groups), shownRows)]
-	e.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, each(shown, x.rowOf), "NODE", "REASON")
+	e.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, lists.Map(shown, x.rowOf), "NODE", "REASON")
 	if len(shown) < len(groups) {
 		e.printf("-verbose lists the older ones.\n")
 	}
@@ -41,7 +41,7 @@ func (x *explanation) rowOf(same []api.FiringResult) []string {
 		earlier += ofFiring[0].Count
 	}
 	times := x.zone.convert(timesOf(&newest)) + textIf(earlier > 0, fmt.Sprintf(" and %d earlier", earlier))
-	nodes := lists.Distinct(each(same, func(r api.FiringResult) string { return r.Node }))
+	nodes := lists.Distinct(lists.Map(same, func(r api.FiringResult) string { return r.Node }))
 	slices.Sort(nodes)
 	reason := x.explainedReasonOf(&newest)
 	if reason != "" && reason == x.explainedReasonOf(x.lead) {
@@ -103,9 +103,9 @@ func (x *explanation) explainedReasonOf(r *api.FiringResult) string {
 func (x *explanation) printRecords(e Env) {
 	if len(x.Running) > 0 {
 		e.printf("\n")
-		pairs(e.Stdout, each(x.Running, func(r api.RunningRun) [2]string { return runningRow(r, x.zone) }))
+		pairs(e.Stdout, lists.Map(x.Running, func(r api.RunningRun) [2]string { return runningRow(r, x.zone) }))
 	}
-	e.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, each(x.Decisions, func(d api.Decision) []string {
+	e.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, lists.Map(x.Decisions, func(d api.Decision) []string {
 		firings := x.zone.convert(firingsText(d.First, d.Firing, int64(d.Count)))
 		return []string{firings, d.Trigger, d.Outcome, d.Code, string(d.Owner), x.zone.convert(d.Reason)}
 	}))
