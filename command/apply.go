@@ -269,17 +269,3 @@ func behindInShort(version int64, nodes []api.ApplyNode) (list []string) {
 	}
 	return list
 }
-
-// behind describes the nodes that are not known to run a version.
-func behind(version int64, nodes []api.ApplyNode) (list []string) {
-	for _, n := range nodes {
-		switch {
-		case !n.Behind || version == 0:
-		case n.Unreachable:
-			list = append(list, fmt.Sprintf("%s is unreachable and may be behind: it fetches version %d when it is back", n.Node, version))
-		default:
-			list = append(list, fmt.Sprintf("%s is behind: it runs version %d, not %d%s", n.Node, n.Version, version, prefixed(": ", n.Error)))
-		}
-	}
-	return list
-}

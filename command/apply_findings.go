@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -86,4 +87,10 @@ func isAmong(p api.Problem, local config.Diagnostics) bool {
 		samePlace := d.Line == p.Line && d.Column == p.Column && filepath.Base(d.File) == path.Base(filepath.ToSlash(p.File))
 		return samePlace && d.Message == p.Message
 	})
+}
+
+// withoutName removes the name of a host from a text, so that the texts of different hosts can be compared. It leaves
+// longer words that contain the name.
+func withoutName(text, host string) string {
+	return regexp.MustCompile(`\b`+regexp.QuoteMeta(strings.ToValidUTF8(host, ""))+`\b`).ReplaceAllString(text, "")
 }

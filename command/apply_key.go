@@ -12,7 +12,6 @@ import (
 	sshagent "golang.org/x/crypto/ssh/agent"
 	"golang.org/x/term"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -117,17 +116,4 @@ func (k *keyring) fromAgent(fingerprints ...string) (ssh.Signer, error) {
 		}
 	}
 	return nil, fmt.Errorf("none of the %s in ssh-agent is an accepted signing key", count(len(signers), "key"))
-}
-
-// loadSigners reads the public keys in the file that an option names.
-func loadSigners(option, file string) ([]config.Signer, error) {
-	text, err := readfile.Any(file, config.MaxSignersSize)
-	if err != nil {
-		return nil, failf("%s: %v", option, err)
-	}
-	signers, diags := config.ParseSigners(file, text)
-	if diags.HasErrors() {
-		return nil, diags
-	}
-	return signers, nil
 }

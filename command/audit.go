@@ -153,11 +153,3 @@ func notJudgedRows(a *api.Audit) [][]string {
 	}
 	return rows
 }
-
-// namesText lists some names, and says how many are left out.
-func namesText(names []string, most int) string {
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 	"time"
 
@@ -91,12 +90,6 @@ func (f *roundFollower) isOutdated(chain *api.Chain) bool {
 		})
 	}
 	return len(f.replaced) > 0 && !slices.ContainsFunc(f.replaced, hasChanged)
-}
-
-// mayRecover reports whether a request that has failed can succeed later.
-func mayRecover(err error) bool {
-	status := api.StatusOf(err)
-	return status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }
 
 // update prints what is new in an answer of the agent, and reports whether the round has ended. An end or a wait counts

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"os"
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/ownertoken"
@@ -151,4 +152,11 @@ func (c *command) scopedClient() *api.Client {
 		return c.client
 	}
 	return c.client.AllNodes()
+}
+
+// readPEM returns the text of a file with certificates or a key. It has no time limit, because the file may be a pipe
+// from a program that asks for a passphrase.
+func readPEM(file string) ([]byte, error) {
+	data, err := os.ReadFile(file)
+	return readfile.UTF8(data), err
 }

@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"context"
+	"io"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -11,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
-	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 func clusterInviteCommand(c *command) action {
@@ -129,12 +130,12 @@ func (c *command) listInvitations(ctx context.Context) error {
 	})
 }
 
-// invitationOptions returns the command-line options that would create an invitation like i.
-func invitationOptions(i api.Invitation) string {
-	removeAfter := time.Duration(i.RemoveAfter * float64(time.Second))
-	options := cmp.Or(textIf(i.Confined, "-confined"), textIf(i.Worker, "-worker"))
-	options += prefixed(" -tags ", strings.Join(i.Tags, ","))
-	options += textIf(i.Reusable, " -reusable -max "+strconv.Itoa(i.Max))
-	options += textIf(removeAfter > 0, " -remove-after "+timetext.FormatDuration(removeAfter))
-	return strings.TrimSpace(options)
+// isPipe reports whether another program reads what is written to w. Some shells and SSH servers use sockets as pipes.
+func isPipe(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
 }

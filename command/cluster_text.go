@@ -1,14 +1,18 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // quorumText says whether there is a majority, and by how much.
@@ -71,19 +75,6 @@ func conflicts(c *api.Cluster) []string {
 	return list
 }
 
-// clusterOff reports whether the agent is running without a cluster. If so, it also prints an explanation.
-func clusterOff(e Env, cluster *api.Cluster) bool {
-	switch {
-	case cluster.Enabled:
-		return false
-	case cluster.Error != "":
-		e.errorf("this agent's cluster is not running: %s", cluster.Error)
-	default:
-		e.printf("This agent has no cluster: it runs its jobs alone.\n")
-	}
-	return true
-}
-
 // advice returns the texts of health.Advise.
 func advice(c *api.Cluster) []string {
 	return lists.Map(health.Advise(c, nil), func(a health.Advice) string { return a.Text })
@@ -101,4 +92,83 @@ func printList(e Env, heading string, list []string) {
 	for _, text := range list {
 		e.printf("  - %s\n", plain(text))
 	}
+}
+
+func isSingleAgent(c *api.Cluster) bool { return !c.Enabled && c.Error == "" }
+
+// behind describes the nodes that are not known to run a version.
+func behind(version int64, nodes []api.ApplyNode) (list []string) {
+	for _, n := range nodes {
+		switch {
+		case !n.Behind || version == 0:
+		case n.Unreachable:
+			list = append(list, fmt.Sprintf("%s is unreachable and may be behind: it fetches version %d when it is back", n.Node, version))
+		default:
+			list = append(list, fmt.Sprintf("%s is behind: it runs version %d, not %d%s", n.Node, n.Version, version, prefixed(": ", n.Error)))
+		}
+	}
+	return list
+}
+
+// clockText formats the offset of a clock, with its margin of error if the margin is at least a millisecond.
+func clockText(c *api.Clock) string {
+	if c == nil {
+		return ""
+	}
+	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
+}
+
+// printDifferences lists the jobs in which nodes differ from the connected one.
+func printDifferences(e Env, nodes []api.Differences) {
+	var rows [][]string
+	for _, d := range nodes {
+		for _, job := range d.Missing {
+			rows = append(rows, []string{d.Node, job, "missing on that node"})
+		}
+		for _, job := range d.Extra {
+			rows = append(rows, []string{d.Node, job, "only on that node"})
+		}
+		for _, job := range d.Changed {
+			rows = append(rows, []string{d.Node, job.Job, "differs in " + strings.Join(job.Keys, ", ")})
+		}
+		if d.Error != "" {
+			rows = append(rows, []string{d.Node, "", "not compared: " + d.Error})
+		}
+	}
+	e.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
+}
+
+// drainOf returns nil unless a node is drained.
+func drainOf(cluster *api.Cluster, node string) *api.Drain {
+	if i := slices.IndexFunc(cluster.Drained, func(d api.Drain) bool { return d.Node == node }); i >= 0 {
+		return &cluster.Drained[i]
+	}
+	return nil
+}
+
+// drainText describes a drained node.
+func drainText(cluster *api.Cluster, d api.Drain) string {
+	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
+		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shell.Join(d.Node)
+	}
+	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +
+		prefixed(": it runs ", strings.Join(d.Running, ", "))
+}
+
+// invitationOptions returns the command-line options that would create an invitation like i.
+func invitationOptions(i api.Invitation) string {
+	removeAfter := time.Duration(i.RemoveAfter * float64(time.Second))
+	options := cmp.Or(textIf(i.Confined, "-confined"), textIf(i.Worker, "-worker"))
+	options += prefixed(" -tags ", strings.Join(i.Tags, ","))
+	options += textIf(i.Reusable, " -reusable -max "+strconv.Itoa(i.Max))
+	options += textIf(removeAfter > 0, " -remove-after "+timetext.FormatDuration(removeAfter))
+	return strings.TrimSpace(options)
+}
+
+// leftText formats the remaining validity of a certificate, in days unless little time is left.
+func leftText(d time.Duration) string {
+	if days := int(d / (24 * time.Hour)); days > 1 {
+		return count(days, "day")
+	}
+	return d.Round(time.Minute).String()
 }

@@ -195,3 +195,14 @@ func (c *command) show(result any, err error, text func()) error {
 	text()
 	return nil
 }
+
+// agentUse says what a command does with a running agent.
+type agentUse int
+
+const (
+	noAgent agentUse = iota // the command has no client
+	readsAgent
+	changesAgent
+)
+
+const detailedExitcode = "detailed-exitcode"

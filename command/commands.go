@@ -14,15 +14,6 @@ import (
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
-// agentUse says what a command does with a running agent.
-type agentUse int
-
-const (
-	noAgent agentUse = iota // the command has no client
-	readsAgent
-	changesAgent
-)
-
 // commands returns all commands. Each group is followed by its subcommands.
 func commands(env Env) (list []*command) {
 	add := func(name string, uses agentUse, takes argument, define func(*command) action) {
@@ -181,4 +172,9 @@ func versionCommand(c *command) action {
 		c.printf("%s\n", version.Version)
 		return nil
 	}
+}
+
+// serveRelay is the hidden command that ssh starts on the host.
+func (c *command) serveRelay() int {
+	return c.report(sshrelay.Serve(context.Background(), c.Stdin, c.Stdout, c.chooseForRelay))
 }

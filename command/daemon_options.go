@@ -113,11 +113,3 @@ func translate(args []string, env Env) ([]string, error) {
 	env.hintf("legacy syntax; the current form is: yacron2 %s", shell.Join(out...))
 	return out, nil
 }
-
-// optionWords returns the words of an option for a command line, or nothing if its value is "".
-func optionWords(name, value string) []string {
-	if value == "" {
-		return nil
-	}
-	return []string{name, value}
-}

@@ -36,36 +36,9 @@ type Env struct {
 	Width func() int
 }
 
-// ProcessEnv returns the environment of this process.
-func ProcessEnv() Env {
-	return Env{
-		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
-		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal[io.Writer],
-		Account: agent.OwnPaths(), Width: terminalWidth,
-	}
-}
-
 func isTerminal[Stream any](s Stream) bool {
 	file, ok := any(s).(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
-}
-
-func terminalWidth() int {
-	width, _, err := term.GetSize(int(os.Stdout.Fd()))
-	if err != nil {
-		return 0
-	}
-	return width
-}
-
-// isPipe reports whether another program reads what is written to w. Some shells and SSH servers use sockets as pipes.
-func isPipe(w io.Writer) bool {
-	file, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
 }
 
 // printf writes a result. Write errors are ignored: the reader has closed the pipe.
@@ -126,4 +99,11 @@ func (e *Env) ask(format string, args ...any) (answer string, answered bool) {
 	_, _ = fmt.Fprintf(e.Stderr, format, args...)
 	line, _ := bufio.NewReader(e.Stdin).ReadString('\n')
 	return strings.TrimSpace(line), line != ""
+}
+
+// printWarning prints a warning, unless it is "".
+func printWarning(e Env, warning string) {
+	if warning != "" {
+		e.warnf("%s", warning)
+	}
 }

@@ -148,3 +148,17 @@ func failedIf(failed bool) error {
 	}
 	return nil
 }
+
+// errNotEnded means that a cancelled run is not known to have ended.
+var errNotEnded = errors.New("the run has not ended yet")
+
+// exitInterrupted is what shells report for a command that Ctrl-C has ended.
+const exitInterrupted = 130
+
+// codeOfFailedRun returns the exit code of a command whose run has failed. The run's own code may be nil.
+func codeOfFailedRun(own *int) int {
+	if own != nil && *own > 0 {
+		return *own
+	}
+	return exitFailed
+}

@@ -70,16 +70,6 @@ func (c *command) resolveAt(ctx context.Context, at timetext.Bound, target dateT
 
 func timeOf(i api.Instant) time.Time { return i.Time }
 
-// zoneOf returns the time zone of a job. A step has the zone of its chain's first job.
-func zoneOf(job *api.Job) (*time.Location, error) {
-	// A zone without a name is that of the agent's machine, which is usually this one.
-	zone, err := time.LoadLocation(cmp.Or(string(job.Timezone), "Local"))
-	if err != nil {
-		return nil, failf("the time zone of %s is not known here: %v", job.Name, err).withHint("give times instead of dates")
-	}
-	return zone, nil
-}
-
 // day is a date in the time zone of a job.
 type day struct {
 	date timetext.Bound // Its time is midnight UTC, which is the exact match.
@@ -216,3 +206,6 @@ func firingsOf(r *api.RunRecord, due []time.Time) []time.Time {
 		return append(between, m.Firing.Time)
 	}
 }
+
+// clockMargin is the margin for comparing times from the clocks of different machines.
+const clockMargin = time.Minute

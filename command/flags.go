@@ -151,29 +151,6 @@ func parseInstant(value string) (time.Time, error) {
 	return time.Time{}, errNotInstant
 }
 
-// period adds the options from and to. Each names an instant, also as a duration before now. The period excludes the
-// instant to, so a date there stands for the end of that day.
-func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
-	end := ""
-	setEnd := func() (err error) {
-		*to, err = timetext.ParseEnd(end, *from, now().UTC())
-		if isDate(end) {
-			*to = to.AddDate(0, 0, 1)
-		}
-		return err
-	}
-	f.Func("from", fromUsage, func(value string) (err error) {
-		if *from, err = timetext.ParseTime(value, now().UTC()); err == nil && end != "" {
-			return setEnd()
-		}
-		return err
-	})
-	f.Func("to", toUsage+" A date includes that day.", func(value string) error {
-		end = value
-		return setEnd()
-	})
-}
-
 func isDate(value string) bool {
 	_, err := time.Parse(time.DateOnly, value)
 	return err == nil

@@ -4,25 +4,13 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"regexp"
 	"slices"
-	"strings"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/jobset"
 )
-
-// listedHosts is the maximum number of host or job names that a message lists.
-const listedHosts = 10
-
-const (
-	// manyMembers is the largest cluster whose nodes are all named.
-	manyMembers = 20
-	// fewHosts is the largest number of hosts that each get their own line for the same problem.
-	fewHosts = 3
-)
-
-const confinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
 
 // namesakes returns all jobs with the name given on the command line: first the connected node's job, if any, and
 // then the jobs of other hosts. If node is "" and a shared job has the name, only the shared job is returned. Errors
@@ -37,17 +25,6 @@ func (c *command) namesakes(ctx context.Context, node string) []api.Job {
 	}
 	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
 	return jobs
-}
-
-// hostsOf returns the hosts of some jobs, sorted.
-func hostsOf(jobs []api.Job) (hosts []string) {
-	for _, j := range jobs {
-		if j.Host != "" {
-			hosts = append(hosts, j.Host)
-		}
-	}
-	slices.Sort(hosts)
-	return hosts
 }
 
 // chooseNode points the client to the node that a command is about, and returns its name. That is the value of -node,
@@ -93,129 +70,70 @@ func (c *command) chooseNamedNode(ctx context.Context, node string) (string, err
 	return c.chooseNode(ctx, node)
 }
 
-// The help texts of -node in commands that show one job.
-const (
-	hostFlagUsage = "Select the Local job or crontab entry of this `NODE`, if several hosts have a job with the same name."
-	nodeFlagUsage = hostFlagUsage + " For an EveryNode job, show only this node."
-)
-
-// withHostFlag adds -node to a command that shows one job.
-func (c *command) withHostFlag(usage string, run action) action {
-	node := c.flags.String("node", "", usage)
-	return func(ctx context.Context) error {
-		if _, err := c.chooseNamedNode(ctx, *node); err != nil {
-			return err
-		}
-		return run(ctx)
-	}
-}
-
-// unknownJob explains that the connected agent does not have the job in the arguments.
-func (c *command) unknownJob(ctx context.Context) *failure {
-	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job}) // only for the wording
-	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Remote }))
-	if len(hosts) > 0 {
-		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
-	}
-	grouped, _ := c.client.GroupedJobs(ctx) // only for the wording
-	known := slices.Concat(grouped.Jobs, lists.Map(grouped.Groups, func(g api.JobGroup) api.Job { return g.Sample }))
-	for _, job := range known {
-		if slices.Contains(job.FormerNames, c.job) {
-			return failf("the job %q was renamed to %q", c.job, job.Name).withHint("repeat the command with the new name")
-		}
-	}
-	hint := "yacron2 jobs shows all jobs"
-	if c.asksConfined(ctx) {
-		hint = confinedHint
-	}
-	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, jobNames(known))).withHint("%s", hint)
-}
-
-// asksConfined reports whether the connected agent is known to be a confined worker.
-func (c *command) asksConfined(ctx context.Context) bool {
-	cluster, _ := c.client.Cluster(ctx) // only for the wording of another error
-	return cluster.Confined
-}
-
-// asksSingleAgent reports whether the connected agent is known to have no cluster. Texts then omit the name of its node.
-func (c *command) asksSingleAgent(ctx context.Context) bool {
-	cluster, err := c.client.Cluster(ctx)
-	return err == nil && isSingleAgent(&cluster)
-}
-
-func isSingleAgent(c *api.Cluster) bool { return !c.Enabled && c.Error == "" }
-
 // placeText says where a request was carried out. node is "" for the connected one.
 func (c *command) placeText(node string) string {
 	return cmp.Or(prefixed("on ", plain(node)), "at "+c.client.Address())
 }
 
-// nodeListText counts some nodes, and names the first ones.
-func nodeListText(nodes []string) string {
-	return count(len(nodes), "node") + " (" + namesText(nodes, listedHosts) + ")"
+// allNodes is the value of -node for every node.
+const allNodes = "all"
+
+// runsOnEachNode reports whether each node decides its own firings of a shared job.
+func runsOnEachNode(job *api.Job) bool {
+	return job.ClusterPolicy == "" || job.ClusterPolicy == string(election.EveryNode)
 }
 
-// withoutName removes the name of a host from a text, so that the texts of different hosts can be compared. It leaves
-// longer words that contain the name.
-func withoutName(text, host string) string {
-	return regexp.MustCompile(`\b`+regexp.QuoteMeta(strings.ToValidUTF8(host, ""))+`\b`).ReplaceAllString(text, "")
-}
-
-// policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries.
-func policyText(j *api.Job) string {
-	return cmp.Or(textIf(j.Crontab, "crontab"), j.ClusterPolicy)
-}
-
-// delayText describes the splay of a job on a node, which may be "".
-func delayText(seconds float64, node string) string {
-	return textIf(seconds > 0, "starts "+secondsText(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
-}
-
-// lackedJobsAdvice returns advice that lists the jobs that are missing on some nodes. It returns "" if no job is
-// missing, or if the nodes also have different definitions of the same job.
-func lackedJobsAdvice(differences []api.Differences) string {
-	const only, not = " (only on ", " (not on "
-	nodes := make(map[string][]string) // by the text before them
-	var order []string
-	add := func(text, node string) {
-		if nodes[text] == nil {
-			order = append(order, text)
-		}
-		nodes[text] = append(nodes[text], node)
-	}
-	for _, d := range differences {
-		if len(d.Changed) > 0 {
-			return ""
-		}
-		for _, job := range d.Extra {
-			add(job+only, d.Node)
-		}
-		for _, job := range d.Missing {
-			add(job+not, d.Node)
+// knownHosts returns the connected node, and the other nodes whose names it knows.
+func knownHosts(cluster *api.Cluster) []health.Host {
+	hosts := []health.Host{{Name: cluster.NodeName, Tags: cluster.Tags, Worker: cluster.Worker, Confined: cluster.Confined}}
+	listed := map[string]bool{"": true, cluster.NodeName: true}
+	add := func(host health.Host) {
+		if !listed[host.Name] {
+			listed[host.Name], hosts = true, append(hosts, host)
 		}
 	}
-	jobs := lists.Map(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
-	return textIf(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+namesText(jobs, listedHosts)+
-		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
+	for _, p := range cluster.Peers {
+		add(health.Host{Name: string(p.NodeName), Tags: p.Tags, Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs})
+	}
+	for _, m := range cluster.Roster {
+		add(health.Host{Name: m.Name, Tags: m.Tags, Worker: !m.Vote, Confined: m.Confined})
+	}
+	return hosts
 }
 
-// envFileAdvice names the jobs and their files if the nodes differ only in the variables of jobs that have an env_file.
-// Otherwise it returns "".
-func envFileAdvice(differences []api.Differences) string {
-	var jobs []string
-	for _, d := range differences {
-		if len(d.Missing)+len(d.Extra) > 0 {
-			return ""
-		}
-		for _, changed := range d.Changed {
-			if changed.EnvFile == "" || len(changed.Keys) > 1 {
-				return ""
+// getsSharedJob reports whether a host may run a shared job.
+func getsSharedJob(host *health.Host, job *api.Job) bool {
+	selector := election.Selector(job.Nodes)
+	withheld := slices.ContainsFunc(healthOf(job).Withheld, func(w api.Withheld) bool { return slices.Contains(w.Nodes, host.Name) })
+	switch {
+	case host.NoSharedJobs || withheld:
+		return false
+	case host.Confined && !runsOnEachNode(job):
+		return selector.NamesConfined(host.Name, host.Tags)
+	}
+	return host.Matches(selector, runsOnEachNode(job))
+}
+
+// isJob reports whether any host has a job with exactly this name.
+func (c *command) isJob(ctx context.Context, name string) bool {
+	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}) // The next request reports an error.
+	return len(jobs) > 0
+}
+
+// checkNames returns an error for the first name that no job of any host has. It skips patterns.
+func (c *command) checkNames(ctx context.Context, patterns []string) error {
+	for _, name := range slices.DeleteFunc(slices.Clone(patterns), jobset.IsPattern) {
+		_, err := c.client.Job(ctx, name)
+		if api.StatusOf(err) == http.StatusNotFound {
+			var ofOtherHosts []api.Job
+			if ofOtherHosts, err = c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}); err == nil && len(ofOtherHosts) == 0 {
+				c.job = name
+				return c.unknownJob(ctx).withHint("nothing was changed")
 			}
-			jobs = append(jobs, changed.Job+" (env_file "+changed.EnvFile+")")
+		}
+		if err != nil {
+			return err
 		}
 	}
-	slices.Sort(jobs)
-	jobs = slices.Compact(jobs)
-	return textIf(len(jobs) > 0, "The nodes differ only in the names of the variables of these jobs: "+namesText(jobs, listedHosts)+
-		". Set the same variables on all nodes, in that file and in the job's environment. The values may differ.")
+	return nil
 }

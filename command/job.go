@@ -127,11 +127,3 @@ func printJob(e Env, job *api.Job) {
 	add(retryLabel(job.Polls), zone.convert(retryText(pendingRetry(job.Retry, job.LastRun, e.Now()))))
 	pairs(e.Stdout, rows)
 }
-
-// confirm prints that an action on the job in the arguments is done, unless it returned an error.
-func (c *command) confirm(done string, err error) error {
-	if err == nil {
-		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
-	}
-	return err
-}

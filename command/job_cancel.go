@@ -18,9 +18,6 @@ import (
 // cancelWait is how long the command waits for the runs to end.
 const cancelWait = time.Minute
 
-// errNotEnded means that a cancelled run is not known to have ended.
-var errNotEnded = errors.New("the run has not ended yet")
-
 func cancelCommand(c *command) action {
 	c.describe("Cancel a job where it runs", "[options] JOB", `
 Terminates the runs of a job on the node where it is running. If it is running
@@ -254,4 +251,12 @@ func (c *command) runIDsOn(ctx context.Context, node string) (ids []string, err 
 		}
 	}
 	return ids, err
+}
+
+// confirm prints that an action on the job in the arguments is done, unless it returned an error.
+func (c *command) confirm(done string, err error) error {
+	if err == nil {
+		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
+	}
+	return err
 }

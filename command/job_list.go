@@ -7,7 +7,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 )
 
 func jobListCommand(c *command) action {
@@ -83,33 +82,11 @@ func (c *command) findHost(ctx context.Context, node string) (*health.Host, erro
 	return nil, failf("no node has the name %q", node).withHint("yacron2 members lists the nodes")
 }
 
-// knownHosts returns the connected node, and the other nodes whose names it knows.
-func knownHosts(cluster *api.Cluster) []health.Host {
-	hosts := []health.Host{{Name: cluster.NodeName, Tags: cluster.Tags, Worker: cluster.Worker, Confined: cluster.Confined}}
-	listed := map[string]bool{"": true, cluster.NodeName: true}
-	add := func(host health.Host) {
-		if !listed[host.Name] {
-			listed[host.Name], hosts = true, append(hosts, host)
-		}
+// removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
+func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) bool) []api.RemovedRun {
+	runs, err := c.client.RemovedRuns(ctx)
+	if err != nil {
+		c.warnf("cannot list the runs of removed jobs: %v", err)
 	}
-	for _, p := range cluster.Peers {
-		add(health.Host{Name: string(p.NodeName), Tags: p.Tags, Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs})
-	}
-	for _, m := range cluster.Roster {
-		add(health.Host{Name: m.Name, Tags: m.Tags, Worker: !m.Vote, Confined: m.Confined})
-	}
-	return hosts
-}
-
-// getsSharedJob reports whether a host may run a shared job.
-func getsSharedJob(host *health.Host, job *api.Job) bool {
-	selector := election.Selector(job.Nodes)
-	withheld := slices.ContainsFunc(healthOf(job).Withheld, func(w api.Withheld) bool { return slices.Contains(w.Nodes, host.Name) })
-	switch {
-	case host.NoSharedJobs || withheld:
-		return false
-	case host.Confined && !runsOnEachNode(job):
-		return selector.NamesConfined(host.Name, host.Tags)
-	}
-	return host.Matches(selector, runsOnEachNode(job))
+	return slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return !selects(r) })
 }

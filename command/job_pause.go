@@ -126,13 +126,6 @@ func reachText(unreached []string) string {
 	return "on all nodes"
 }
 
-// printWarning prints a warning, unless it is "".
-func printWarning(e Env, warning string) {
-	if warning != "" {
-		e.warnf("%s", warning)
-	}
-}
-
 // warnUnreached says which nodes have not yet received the change of a pause or a silence.
 func warnUnreached(e Env, nodes []string) {
 	if len(nodes) > 0 {

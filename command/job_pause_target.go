@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -111,14 +110,6 @@ func (c *command) namesOneJob(ctx context.Context, text string) bool {
 		return true
 	}
 	return c.isJob(ctx, text)
-}
-
-// matchText names the jobs of a pause.
-func matchText(target jobset.Target) string {
-	if target.Pattern == "*" {
-		return "all jobs" + strings.TrimPrefix(target.Text(), "*")
-	}
-	return "the jobs that match " + target.Text()
 }
 
 // planned returns the planned pause of the selected jobs that begins at a time.

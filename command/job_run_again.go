@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -128,4 +129,12 @@ func (c *jobRun) repeatCommand(firings, set []string) string {
 		options = append(options, "-node", c.node)
 	}
 	return c.commandLine(options, set)
+}
+
+// boundOption returns the arguments that give a bound to an option, or none if the bound is zero.
+func boundOption(name string, b *timetext.Bound) []string {
+	if b.IsZero() {
+		return nil
+	}
+	return []string{name, b.String()}
 }

@@ -14,9 +14,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// allNodes is the value of -node for every node.
-const allNodes = "all"
-
 // checkMember returns an error if the connected node cannot run a command on all nodes, because it is confined, was
 // removed, or has not joined its cluster.
 func checkMember(cluster *api.Cluster) error {
@@ -105,11 +102,6 @@ func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, 
 		to.nodes, to.away = to.away, nil
 	}
 	return to, err
-}
-
-// runsOnEachNode reports whether each node decides its own firings of a shared job.
-func runsOnEachNode(job *api.Job) bool {
-	return job.ClusterPolicy == "" || job.ClusterPolicy == string(election.EveryNode)
 }
 
 // nodesOfSharedJob returns the job in the arguments, and the nodes on which it may run.

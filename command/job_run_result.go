@@ -9,7 +9,6 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/timetext"
-	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -18,14 +17,6 @@ const (
 	// recordTimeout is how long a record may take to get from a node that answers to the connected agent.
 	recordTimeout = 10 * time.Second
 )
-
-// retryPause is the pause between the requests of a command that waits. It grows with each use.
-type retryPause time.Duration
-
-func (p *retryPause) sleep(ctx context.Context) error {
-	*p = retryPause(min(max(2*time.Duration(*p), 20*time.Millisecond), time.Second))
-	return timing.Sleep(ctx, time.Duration(*p))
-}
 
 // runWaiter waits for the result of one run, and reconnects when a connection breaks.
 type runWaiter struct {

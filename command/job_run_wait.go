@@ -14,9 +14,6 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-// exitInterrupted is what shells report for a command that Ctrl-C has ended.
-const exitInterrupted = 130
-
 // await prints the output of runs until they have ended, and returns the highest exit code. Ctrl-C asks
 // whether to cancel them.
 func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
@@ -87,14 +84,6 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 		c.hintf("the round keeps polling until %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
 	}
 	return codeOfFailedRun(run.ExitCode)
-}
-
-// codeOfFailedRun returns the exit code of a command whose run has failed. The run's own code may be nil.
-func codeOfFailedRun(own *int) int {
-	if own != nil && *own > 0 {
-		return *own
-	}
-	return exitFailed
 }
 
 // prefixOf returns the text that precedes the lines about a run.

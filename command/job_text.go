@@ -10,12 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
-	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
-
-func jobNames(jobs []api.Job) []string {
-	return lists.Map(jobs, func(j api.Job) string { return j.Name })
-}
 
 const blockedText = "skipped until a manual run succeeds"
 
@@ -70,14 +65,6 @@ func activityText(j *api.Job, now time.Time) string {
 	return "never due"
 }
 
-// owedText describes a job's owed firings and what they are waiting for; "" for nil.
-func owedText(o *api.Owed) string {
-	if o == nil {
-		return ""
-	}
-	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + waitsText(o.Waits)
-}
-
 // pendingRetry returns the retry that the agent reports, or else the retry that the newest run announces. The
 // fallback is needed because the agent reports only the oldest retry, and omits other nodes' retries of an EveryNode
 // job. Both shown and newest may be nil.
@@ -97,10 +84,6 @@ func retryText(r *api.PendingRetry) string {
 		return ""
 	}
 	return fmt.Sprintf("attempt %d, due at %s", r.Attempt, instantText(r.At)) + waitsText(r.Waits)
-}
-
-func waitsText(reason string) string {
-	return prefixed("; waiting: ", strings.TrimPrefix(reason, "waiting "))
 }
 
 // runningText lists the nodes on which a job is running. It adds the process IDs unless there are several nodes.
@@ -131,14 +114,6 @@ func ownerText(j *api.Job, none string) string {
 	return cmp.Or(string(*j.ClusterOwner), none)
 }
 
-// dueText says in how many seconds a job is due.
-func dueText(seconds float64) string {
-	if seconds < 1 {
-		return "due now"
-	}
-	return "due " + api.In(seconds)
-}
-
 // nextStart returns the time of a job's next scheduled start, which the agent sends as a duration. It returns the zero time
 // if there is none, or if a pause will skip it.
 func nextStart(j *api.Job, now time.Time) api.Instant {
@@ -164,9 +139,6 @@ func runText(r *api.Run, now time.Time) string {
 	return exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now) + prefixed(" on ", r.Node)
 }
 
-// causeText says why a run did not succeed.
-func causeText(r *api.Run) string { return cmp.Or(r.Cause, string(r.FailReason)) }
-
 // reasonText is causeText with the notes of the run, except a first one that only repeats the cause.
 func reasonText(r *api.Run) string {
 	notes := r.Notes
@@ -179,25 +151,6 @@ func reasonText(r *api.Run) string {
 
 // explainedReasonText is reasonText with the line of output that explains a failure.
 func explainedReasonText(r *api.Run) string { return withErrorLine(reasonText(r), r.ErrorLine) }
-
-// withErrorLine appends the line of output that explains a failure, which may be "", to the failure's description.
-func withErrorLine(text, line string) string { return join("; ", text, prefixed("output: ", line)) }
-
-// codeText formats an exit code, or says what it stands for.
-func codeText(code int) string {
-	if code == jobrun.ExitTimeout {
-		return "timeout"
-	}
-	return api.ExitText(code)
-}
-
-// exitText names an outcome, with the exit code or signal unless the code is 0.
-func exitText(outcome string, code *int) string {
-	if code == nil || *code == 0 {
-		return outcome
-	}
-	return outcome + " (" + codeText(*code) + ")"
-}
 
 // triggerText returns the name of a trigger, followed by the attempt number if that number is greater than 1.
 func triggerText(trigger string, attempt int) string {
@@ -221,4 +174,14 @@ func statsText(s *api.Stats) string {
 		text += fmt.Sprintf(", success rate %.0f%%", 100**s.SuccessRate)
 	}
 	return text + textIf(s.AvgDuration != nil, ", "+secondsText(s.AvgDuration)+" on average")
+}
+
+// policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries.
+func policyText(j *api.Job) string {
+	return cmp.Or(textIf(j.Crontab, "crontab"), j.ClusterPolicy)
+}
+
+// delayText describes the splay of a job on a node, which may be "".
+func delayText(seconds float64, node string) string {
+	return textIf(seconds > 0, "starts "+secondsText(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
 }

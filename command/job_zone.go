@@ -1,14 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
-
-// instantLayout is the format of all times in texts. Every option that takes a time accepts it.
-const instantLayout = "2006-01-02 15:04:05Z07:00"
 
 // utcInstant matches the result of instantText. The agent uses the same format in its texts.
 var utcInstant = lazyregexp.New(`\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ`)
@@ -48,3 +46,13 @@ func (z jobZone) convert(text string) string {
 
 // instant is like instantText, in the zone.
 func (z jobZone) instant(i api.Instant) string { return z.convert(instantText(i)) }
+
+// zoneOf returns the time zone of a job. A step has the zone of its chain's first job.
+func zoneOf(job *api.Job) (*time.Location, error) {
+	// A zone without a name is that of the agent's machine, which is usually this one.
+	zone, err := time.LoadLocation(cmp.Or(string(job.Timezone), "Local"))
+	if err != nil {
+		return nil, failf("the time zone of %s is not known here: %v", job.Name, err).withHint("give times instead of dates")
+	}
+	return zone, nil
+}

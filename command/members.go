@@ -12,7 +12,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -76,30 +75,6 @@ configured cluster is not running, 2 invalid usage.`)
 	}
 }
 
-const statusNoVote = "no vote"
-
-// member is one row of the list.
-type member struct {
-	Host      api.NullString `json:"host"` // null for the connected agent
-	Node      api.NullString `json:"node"`
-	Status    string         `json:"status"`
-	JobSetID  api.NullString `json:"job_set_id"`
-	LastSeen  api.Instant    `json:"last_seen"`
-	LastError api.NullString `json:"last_error"`
-	Stopping  bool           `json:"stopping"`
-	Drained   bool           `json:"drained,omitempty"`
-	Slow      bool           `json:"slow,omitempty"`
-	NoVote    bool           `json:"no_vote,omitempty"`
-	Role      string         `json:"role,omitempty"`
-	Version   string         `json:"version,omitempty"` // of its program
-	Tags      []string       `json:"tags,omitempty"`
-	Clock     *api.Clock     `json:"clock"` // null while it is not known
-
-	NoSharedJobs bool    `json:"no_shared_jobs,omitempty"`
-	Confined     bool    `json:"confined,omitempty"`
-	RemoveAfter  float64 `json:"remove_after,omitempty"` // seconds
-}
-
 // membership is the JSON output of members.
 type membership struct {
 	Enabled     bool           `json:"enabled"`
@@ -120,49 +95,6 @@ type membership struct {
 	Behind      []api.ApplyNode   `json:"behind,omitempty"`      // the nodes that are not known to run it
 }
 
-// members returns the rows: the connected agent, unless it is among its own peers, and
-// then the peers as configured.
-func members(cluster *api.Cluster) []member {
-	list := []member{}
-	if !cluster.Enabled {
-		return list
-	}
-	if !slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSelf }) {
-		list = append(list, member{
-			Node: api.NullString(cluster.NodeName), Status: api.PeerSelf,
-			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Slow: cluster.Slow, Tags: cluster.Tags,
-		})
-	}
-	for _, p := range cluster.Peers {
-		list = append(list, member{
-			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
-			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Slow: p.Slow,
-			Clock: p.Clock, Tags: p.Tags, NoSharedJobs: p.NoSharedJobs,
-		})
-	}
-	for _, m := range cluster.Roster {
-		host := cmp.Or(m.Address, election.ConfinedHost(m.Name))
-		row := member{Host: api.NullString(host), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
-		i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node })
-		if i < 0 {
-			i = len(list)
-			list = append(list, row)
-		} else if m.Note != "" && (list[i].Stopping || !m.Vote) { // peers report such a node as stopping
-			list[i].Stopping, list[i].NoVote = false, true
-		}
-		list[i].Role, list[i].Version = m.Role, m.Version
-		list[i].Confined = m.Confined
-		list[i].RemoveAfter = m.RemoveAfter
-		if len(list[i].Tags) == 0 { // It may not have answered yet.
-			list[i].Tags = m.Tags
-		}
-	}
-	for i, m := range list {
-		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
-	}
-	return list
-}
-
 func memberRow(m member, ownedJobs map[string]int, now time.Time) []string {
 	switch {
 	case m.Stopping && m.Status == api.PeerUnreachable:
@@ -181,34 +113,6 @@ func memberRow(m member, ownedJobs map[string]int, now time.Time) []string {
 	}
 	owns := textIf(len(ownedJobs) > 0, strconv.Itoa(ownedJobs[string(m.Node)]))
 	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, clockText(m.Clock), owns, strings.Join(m.Tags, ","), string(m.LastError)}
-}
-
-// printDifferences lists the jobs in which nodes differ from the connected one.
-func printDifferences(e Env, nodes []api.Differences) {
-	var rows [][]string
-	for _, d := range nodes {
-		for _, job := range d.Missing {
-			rows = append(rows, []string{d.Node, job, "missing on that node"})
-		}
-		for _, job := range d.Extra {
-			rows = append(rows, []string{d.Node, job, "only on that node"})
-		}
-		for _, job := range d.Changed {
-			rows = append(rows, []string{d.Node, job.Job, "differs in " + strings.Join(job.Keys, ", ")})
-		}
-		if d.Error != "" {
-			rows = append(rows, []string{d.Node, "", "not compared: " + d.Error})
-		}
-	}
-	e.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
-}
-
-// clockText formats the offset of a clock, with its margin of error if the margin is at least a millisecond.
-func clockText(c *api.Clock) string {
-	if c == nil {
-		return ""
-	}
-	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
 }
 
 // ownersText says how many jobs each node owns, as in "a (2 jobs), b (1 job)".
@@ -239,4 +143,17 @@ func printHeadline(e Env, cluster *api.Cluster) {
 	}
 	pairs(e.Stdout, rows)
 	e.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend has no list of the other nodes.\n"))
+}
+
+// clusterOff reports whether the agent is running without a cluster. If so, it also prints an explanation.
+func clusterOff(e Env, cluster *api.Cluster) bool {
+	switch {
+	case cluster.Enabled:
+		return false
+	case cluster.Error != "":
+		e.errorf("this agent's cluster is not running: %s", cluster.Error)
+	default:
+		e.printf("This agent has no cluster: it runs its jobs alone.\n")
+	}
+	return true
 }

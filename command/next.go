@@ -242,3 +242,15 @@ func printPreview(e Env, preview api.SchedulePreview) {
 		}
 	}
 }
+
+// bundleUsage describes -bundle for the commands that only read the jobs.
+const bundleUsage = "Read the directories as yacron2 apply would: as if they were copied into one, and without the accounts and files of a node."
+
+// findJob returns the configured job with a name.
+func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err error) {
+	names := lists.Map(jobs, nameOf)
+	if i := slices.Index(names, name); i >= 0 {
+		return jobs[i], nil
+	}
+	return job, failf("the configuration has no job %q%s", name, didYouMean(name, names))
+}

@@ -118,20 +118,3 @@ func (c *command) drainError(ctx context.Context, subcommand string, err error) 
 	}
 	return ifNotFound(err, failf("the agent does not know that node").withHint("yacron2 members lists the nodes"))
 }
-
-// drainOf returns nil unless a node is drained.
-func drainOf(cluster *api.Cluster, node string) *api.Drain {
-	if i := slices.IndexFunc(cluster.Drained, func(d api.Drain) bool { return d.Node == node }); i >= 0 {
-		return &cluster.Drained[i]
-	}
-	return nil
-}
-
-// drainText describes a drained node.
-func drainText(cluster *api.Cluster, d api.Drain) string {
-	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
-		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shell.Join(d.Node)
-	}
-	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +
-		prefixed(": it runs ", strings.Join(d.Running, ", "))
-}

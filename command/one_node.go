@@ -29,6 +29,3 @@ func (c *command) checkNodeOfNoRecords(ctx context.Context, node string, records
 	_, err := c.findHost(ctx, node)
 	return err
 }
-
-// lastOf returns the last n elements of a list.
-func lastOf[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }

@@ -16,8 +16,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-const detailedExitcode = "detailed-exitcode"
-
 func planCommand(c *command) action {
 	c.describe("Show how files would change the jobs", "[options] PATH...", `
 Compares the jobs in a directory, or in files, with those of the connected

@@ -55,5 +55,3 @@ func explainHosts(e Env, hosts []health.Host, job *jobspec.Job) {
 			job.Name, namesText(confined, listedHosts), namesText(trusted, listedHosts))
 	}
 }
-
-func withheldText(w api.Withheld) string { return namesText(w.Nodes, listedHosts) + ": " + w.Reason }

@@ -6,13 +6,9 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/jobset"
-	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -141,21 +137,6 @@ func (c *command) checkPlanning(ctx context.Context, period *api.PlannedPeriod, 
 	return c.checkReach(ctx, period.Match, result.Unreached)
 }
 
-// laterPeriods returns the planned periods that have not begun. If the request fails, it prints a warning.
-func (c *command) laterPeriods(ctx context.Context) []api.PlannedPeriod {
-	periods, err := c.client.PlannedPeriods(ctx)
-	if err != nil {
-		c.warnf("cannot list the planned pauses and silences: %v", err)
-	}
-	return slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun })
-}
-
-// addPeriods adds the planned periods that begin within a week to the status.
-func (s *overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
-	const week = 7 * 24 * time.Hour
-	s.Planned = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun || p.From.Sub(now) > week })
-}
-
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
 func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod) {
 	for _, p := range c.laterPeriods(ctx) {
@@ -163,73 +144,4 @@ func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod)
 			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
 		}
 	}
-}
-
-// plannedRows returns the rows of "why" about the later periods that cover its job.
-func plannedRows(periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
-	for _, p := range periods {
-		if coversJob(&p, why) && len(rows) < 2*fewPeriods {
-			text := periodSubject(&p) + " from " + instantText(p.From) + " until " + instantText(p.Until) + prefixed(" by ", p.By) + prefixed(": ", p.Note)
-			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + withdrawLine(&p)})
-		}
-	}
-	return rows
-}
-
-// fewPeriods is how many planned periods "why" names.
-const fewPeriods = 3
-
-func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
-	host := cmp.Or(why.Host, why.OnNode)
-	switch {
-	case p.Job != "":
-		return p.Job == why.Name
-	case p.Match == "":
-		return p.Node == host
-	}
-	return targetOf(p.Match, p.Labels).Matches(why.Name, why.Labels) && (p.Node == "" || host == "" || p.Node == host)
-}
-
-// printPeriods prints the table of "status".
-func printPeriods(e Env, periods []api.PlannedPeriod) {
-	rows := lists.Map(periods[:min(len(periods), listedItems)], func(p api.PlannedPeriod) []string {
-		return []string{periodSubject(&p), instantText(p.From), instantText(p.Until), p.By, p.Note}
-	})
-	if left := len(periods) - len(rows); left > 0 {
-		rows = append(rows, []string{count(left, "more period"), "", "", "", "-format=json lists all of them"})
-	}
-	e.printSection([]string{"PLANNED", "FROM", "UNTIL", "BY", "NOTE"}, rows)
-}
-
-// periodSubject returns a text such as "pause of all jobs".
-func periodSubject(p *api.PlannedPeriod) string {
-	if p.Kind == api.PlannedSilence {
-		return "silence of " + silenceSubject(silenceOf(p))
-	}
-	return "pause of " + cmp.Or(p.Job, matchText(targetOf(p.Match, p.Labels)))
-}
-
-// silenceOf returns the subject of a planned silence.
-func silenceOf(p *api.PlannedPeriod) api.Silence {
-	return api.Silence{Match: p.Match, Labels: p.Labels, Node: p.Node}
-}
-
-// withdrawLine returns the command line that withdraws a period.
-func withdrawLine(p *api.PlannedPeriod) string {
-	from := []string{"-from", p.From.UTC().Format(time.RFC3339)}
-	if p.Kind == api.PlannedSilence {
-		return unsilenceLine(silenceOf(p), from...)
-	}
-	subject := []string{p.Job}
-	switch {
-	case p.Match == "*" && !p.Labels.IsZero():
-		subject = nil
-	case p.Match == "*":
-		subject = []string{"-all"}
-	case p.Match != "":
-		subject = []string{"-match", p.Match}
-	case strings.HasPrefix(p.Job, "-"):
-		subject = []string{"--", p.Job}
-	}
-	return shell.Join(slices.Concat([]string{"yacron2", "resume"}, from, jobset.Options(p.Labels.Map()), subject)...)
 }

@@ -15,9 +15,6 @@ const (
 	triggerPoll  = "poll"
 )
 
-// isPoll reports whether a run was "not yet". r may be nil.
-func isPoll(r *api.Run) bool { return r != nil && r.Outcome == api.OutcomeNotYet }
-
 // pollTrigger renames the trigger "retry" if the attempt is a poll.
 func pollTrigger(trigger string, isPoll bool) string {
 	if isPoll && trigger == triggerRetry {

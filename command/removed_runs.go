@@ -1,8 +1,6 @@
 package command
 
 import (
-	"context"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -11,15 +9,6 @@ import (
 )
 
 // This file shows the runs that continue after their jobs were removed.
-
-// removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
-func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) bool) []api.RemovedRun {
-	runs, err := c.client.RemovedRuns(ctx)
-	if err != nil {
-		c.warnf("cannot list the runs of removed jobs: %v", err)
-	}
-	return slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return !selects(r) })
-}
 
 // printRemovedRuns prints up to limit runs, each with the command that ends it.
 func printRemovedRuns(e Env, runs []api.RemovedRun, limit int) {

@@ -9,9 +9,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// shortIDLength is the number of digits in a short run ID. They are the last digits, because the first ones encode the time.
-const shortIDLength = 8
-
 // wholeRunID expands a short ID of a run of the job in the arguments. It returns any other text unchanged, and also a short
 // ID that matches no run, so that the next request reports it.
 func (c *command) wholeRunID(ctx context.Context, id string) (string, error) {
@@ -62,3 +59,6 @@ func (c *command) runIDsEndingIn(ctx context.Context, suffix string) (matches []
 
 // isOfOtherJob reports whether a record is in the response only because the agent treats a name that contains * as a pattern.
 func isOfOtherJob(r api.RunRecord, job string) bool { return r.Job != job && jobset.Match(job, r.Job) }
+
+// runsPerPage is the most that an agent sends at once.
+const runsPerPage = 1000

@@ -20,9 +20,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// runsPerPage is the most that an agent sends at once.
-const runsPerPage = 1000
-
 // rowsOnTerminal is the length of the table on a terminal, unless the user has given a period or a count.
 const rowsOnTerminal = 50
 

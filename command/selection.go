@@ -1,12 +1,8 @@
 package command
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
@@ -27,14 +23,6 @@ type selectionOptions struct {
 // addSelection adds -label to a command that takes a set of jobs.
 func (c *command) addSelection() {
 	c.flags.list(&c.selecting.labels, "label", "Only the jobs that have the label `KEY=VALUE`. Can be repeated, and each label narrows the set.")
-}
-
-// patternFlag adds an option that takes the same names or patterns as the arguments. An empty value selects all jobs.
-func (c *command) patternFlag(name string) {
-	c.flags.repeatable(name, "A `PATTERN` of job names, the same as an argument. Can be repeated.", func(pattern string) error {
-		c.selecting.patterns = append(c.selecting.patterns, cmp.Or(pattern, "*"))
-		return nil
-	})
 }
 
 // parseSelection sets c.selection. It rejects an empty argument, so that an unset shell variable cannot widen the set.
@@ -95,84 +83,6 @@ func (c *command) checkSelection(ctx context.Context, found []api.Job, removed [
 	}
 	printWarning(c.Env, warning)
 	return nil
-}
-
-// warnIfNoJobMatches explains an empty result of a command that reads past records. An unknown name is not an error there,
-// because its job may have been removed.
-func (c *command) warnIfNoJobMatches(ctx context.Context) {
-	if c.selection.IsAll() {
-		return
-	}
-	if all, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true}); err == nil { // only for the warning
-		warning, _ := c.compareSelection(all, nil)
-		printWarning(c.Env, warning)
-	}
-}
-
-// targetPatterns returns a pattern for each pause or silence that the selection stands for.
-func (c *command) targetPatterns() []string {
-	if len(c.selection.Patterns) == 0 && len(c.selection.Labels) > 0 {
-		return []string{"*"}
-	}
-	return c.selection.Patterns
-}
-
-// isJob reports whether any host has a job with exactly this name.
-func (c *command) isJob(ctx context.Context, name string) bool {
-	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}) // The next request reports an error.
-	return len(jobs) > 0
-}
-
-// checkNames returns an error for the first name that no job of any host has. It skips patterns.
-func (c *command) checkNames(ctx context.Context, patterns []string) error {
-	for _, name := range slices.DeleteFunc(slices.Clone(patterns), jobset.IsPattern) {
-		_, err := c.client.Job(ctx, name)
-		if api.StatusOf(err) == http.StatusNotFound {
-			var ofOtherHosts []api.Job
-			if ofOtherHosts, err = c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}); err == nil && len(ofOtherHosts) == 0 {
-				c.job = name
-				return c.unknownJob(ctx).withHint("nothing was changed")
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// changeEach calls change for each pattern, and continues after a failure. If there are several, it first checks all names,
-// so that a misspelled name changes nothing. With -format=json, it prints the results of several patterns as one list.
-func (c *command) changeEach(ctx context.Context, patterns []string, change func(pattern string) error) error {
-	if len(patterns) > 1 {
-		if err := c.checkNames(ctx, patterns); err != nil {
-			return err
-		}
-	}
-	stdout, client, code := c.Stdout, c.client, exitOK
-	printsList, results := c.format == formatJSON && len(patterns) > 1, []json.RawMessage{}
-	for _, pattern := range patterns {
-		var result bytes.Buffer
-		if printsList {
-			c.Stdout = &result
-		}
-		c.client = client // A change may have pointed it to the host of its job.
-		if code = max(code, c.report(change(pattern))); code == exitMisuse {
-			return exitCode(code)
-		}
-		if result.Len() > 0 {
-			results = append(results, result.Bytes())
-		}
-	}
-	if c.Stdout = stdout; printsList {
-		return cmp.Or[error](c.json(results, "  "), exitCode(code))
-	}
-	return exitCode(code)
-}
-
-// targetOf returns the jobs of a pause or a silence.
-func targetOf(pattern string, labels api.Labels) jobset.Target {
-	return jobset.Target{Pattern: pattern, Labels: labels.Map()}
 }
 
 // labels returns the labels of the selection for a request.

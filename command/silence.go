@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/jobset"
-	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // maxSilence is the limit of the API.
@@ -145,32 +142,4 @@ func (c *command) warnOfSilence(result api.SilenceResult) {
 		c.warnf("%s", result.Warning)
 	}
 	warnUnreached(c.Env, result.Unreached)
-}
-
-// silenceSubject names what a silence covers.
-func silenceSubject(s api.Silence) string {
-	if s.Match == "" {
-		return "node " + s.Node
-	}
-	return targetOf(s.Match, s.Labels).Text() + prefixed(" on ", s.Node)
-}
-
-// unsilenceLine returns the command line that ends a silence.
-func unsilenceLine(s api.Silence, options ...string) string {
-	words := append([]string{"yacron2", "unsilence"}, options...)
-	if s.Node != "" {
-		words = append(words, "-node", s.Node)
-	}
-	words = append(words, jobset.Options(s.Labels.Map())...)
-	if strings.HasPrefix(s.Match, "-") {
-		words = append(words, "--")
-	}
-	if isImplied := s.Match == "*" && !s.Labels.IsZero(); s.Match != "" && !isImplied {
-		words = append(words, s.Match)
-	}
-	return shell.Join(words...)
-}
-
-func silenceRow(s api.Silence) []string {
-	return []string{silenceSubject(s), instantText(s.Until), s.By, s.Note}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // source holds the options that name the configuration.
@@ -25,9 +25,6 @@ func (c *command) sourceFlags() *source {
 func (s *source) bundleFlag(c *command, usage string) {
 	c.flags.BoolVar(&s.AsBundle, "bundle", false, usage)
 }
-
-// bundleUsage describes -bundle for the commands that only read the jobs.
-const bundleUsage = "Read the directories as yacron2 apply would: as if they were copied into one, and without the accounts and files of a node."
 
 // given reports whether a file or directory is named.
 func (s *source) given() bool { return len(s.ConfigDirs)+len(s.ConfigFiles) > 0 }
@@ -76,11 +73,15 @@ func (s *source) load(c *command, read func(agent.Options) (*config.Config, conf
 	return cfg, nil
 }
 
-// findJob returns the configured job with a name.
-func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err error) {
-	names := lists.Map(jobs, nameOf)
-	if i := slices.Index(names, name); i >= 0 {
-		return jobs[i], nil
+// loadSigners reads the public keys in the file that an option names.
+func loadSigners(option, file string) ([]config.Signer, error) {
+	text, err := readfile.Any(file, config.MaxSignersSize)
+	if err != nil {
+		return nil, failf("%s: %v", option, err)
 	}
-	return job, failf("the configuration has no job %q%s", name, didYouMean(name, names))
+	signers, diags := config.ParseSigners(file, text)
+	if diags.HasErrors() {
+		return nil, diags
+	}
+	return signers, nil
 }

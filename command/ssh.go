@@ -54,11 +54,6 @@ func (c *command) connectOverSSH(ctx context.Context) (*api.Client, error) {
 	return client.WithDialer(c.address, relay.Dial), nil
 }
 
-// serveRelay is the hidden command that ssh starts on the host.
-func (c *command) serveRelay() int {
-	return c.report(sshrelay.Serve(context.Background(), c.Stdin, c.Stdout, c.chooseForRelay))
-}
-
 // chooseForRelay finds the agent as a command on this host does. A request can select only one of the agents that were
 // found, so that a key which is restricted to the relay does not open other sockets.
 func (e *Env) chooseForRelay(request sshrelay.Request) (greeting sshrelay.Greeting, _ sshrelay.Dialer, err error) {

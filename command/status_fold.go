@@ -30,10 +30,6 @@ func nodesText(c *api.Cluster) string {
 	return count(len(all), "node") + ": " + strings.Join(counts, ", ")
 }
 
-func (m member) name() string { return cmp.Or(string(m.Node), string(m.Host)) }
-
-func (m member) agrees() bool { return m.Status == api.PeerAgreed || m.Status == api.PeerSelf }
-
 // drainTexts describes each drained node, or only names the nodes if a large cluster has many.
 func drainTexts(c *api.Cluster) []string {
 	if isLarge(c) && len(c.Drained) > fewHosts {

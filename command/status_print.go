@@ -38,9 +38,6 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
-// listedItems is how many entries of each kind status prints, so that it fits a screen.
-const listedItems = 8
-
 func (c *command) printStatus(s *overall) {
 	c.printf("%s\n\n", c.style().paint(headlineColours[s.State], s.headline()))
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))

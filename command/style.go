@@ -73,3 +73,6 @@ func (s style) runID(id string) string {
 	}
 	return id[max(0, len(id)-shortIDLength):]
 }
+
+// shortIDLength is the number of digits in a short run ID. They are the last digits, because the first ones encode the time.
+const shortIDLength = 8

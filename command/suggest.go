@@ -1,15 +1,9 @@
 package command
 
 import (
-	"flag"
-	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/agext/levenshtein"
-
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // commandGuesses maps names that people know from other programs to the commands that do the same here. A
@@ -76,28 +70,6 @@ func unknownCommand(all []*command, name string) error {
 	return usagef("unknown command %q%s", name, suggestCommand(all, "", name))
 }
 
-// optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
-var optionGuesses = map[string][]string{
-	"c":        {"config-dir"},
-	"config":   {"config-dir"},
-	"csv":      {"format=csv"},
-	"duration": {"for"},
-	"follow":   {"f"},
-	"host":     {"node", "address"},
-	"json":     {"format=json"},
-	"limit":    {"n", "last"},
-	"o":        {"format"},
-	"output":   {"format"},
-	"reason":   {"note"},
-	"since":    {"from"},
-	"tail":     {"n", "last"},
-	"until":    {"to", "for"},
-	"url":      {"address"},
-	"v":        {"verbose"},
-	"y":        {"yes"},
-	"yes":      {"auto-approve"},
-}
-
 // suggestCommand returns a suggestion for an unknown word after a group of commands, or "". The group is "" for the
 // first word of the command line.
 func suggestCommand(all []*command, group, word string) string {
@@ -140,35 +112,6 @@ func likelyCommands(all []*command, prefix, word string) []string {
 	return nil
 }
 
-// unknownOption returns the error for an option that the command does not have.
-func (c *command) unknownOption(name string) error {
-	if meant := c.likelyOption(name); meant != "" {
-		return usagef("unknown option -%s, did you mean -%s?", name, meant)
-	}
-	err := usagef("unknown option -%s", name)
-	if name == "since" || name == "from" {
-		return err.withHint("to list the runs since a given time, use yacron2 runs -from=TIME")
-	}
-	return err
-}
-
-// likelyOption returns the option of the command that an unknown name may stand for, or "".
-func (c *command) likelyOption(name string) string {
-	var names []string
-	c.flags.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
-	guesses, known := optionGuesses[name]
-	if !known {
-		return nearest(name, names)
-	}
-	for _, guess := range guesses {
-		option, value, _ := strings.Cut(guess, "=")
-		if slices.Contains(names, option) && (value != formatCSV || c.csv) {
-			return guess
-		}
-	}
-	return ""
-}
-
 // misplacedOption returns the error for an option in front of the command.
 func misplacedOption(option string) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(option, "-"), "=")
@@ -179,41 +122,4 @@ func misplacedOption(option string) error {
 	return usagef("unknown option %s before a command", option).
 		withHint("options come after the command: yacron2 %s", example).
 		withHint("yacron2 help all lists the commands")
-}
-
-// unexpectedArgument returns the error for a surplus argument, which is often the name of a job.
-func (c *command) unexpectedArgument(arg string) error {
-	meant := ""
-	if mayBeJob := arg != "list" && !strings.HasPrefix(arg, "-"); mayBeJob && c.flags.Lookup("job") != nil {
-		meant = suggestion("yacron2 " + c.name + " -job " + shell.Join(arg))
-	}
-	return usagef("unexpected argument %q%s", arg, meant)
-}
-
-// nearest returns the candidate with the smallest edit distance to word, or "" if that is more
-// than a third of the word's length (and more than 2).
-func nearest(word string, candidates []string) string {
-	best, least := "", max(2, len(word)/3)+1
-	for _, candidate := range candidates {
-		if d := levenshtein.Distance(word, candidate, nil); d < least {
-			best, least = candidate, d
-		}
-	}
-	return best
-}
-
-// didYouMean returns a suggestion for the closest candidate, or "".
-func didYouMean(word string, candidates []string) string {
-	if near := nearest(word, candidates); near != "" {
-		return suggestion(near)
-	}
-	return ""
-}
-
-// suggestion formats alternatives for the end of an error message. It returns "" if there are none.
-func suggestion(alternatives ...string) string {
-	if len(alternatives) == 0 {
-		return ""
-	}
-	return ", did you mean " + strings.Join(lists.Map(alternatives, strconv.Quote), " or ") + "?"
 }

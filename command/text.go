@@ -146,3 +146,14 @@ func secondsText(seconds *float64) string {
 
 // count writes a number with its noun, in the plural unless it is one.
 func count(n int, noun string) string { return fmt.Sprintf("%d %s%s", n, noun, textIf(n != 1, "s")) }
+
+// instantLayout is the format of all times in texts. Every option that takes a time accepts it.
+const instantLayout = "2006-01-02 15:04:05Z07:00"
+
+// optionWords returns the words of an option for a command line, or nothing if its value is "".
+func optionWords(name, value string) []string {
+	if value == "" {
+		return nil
+	}
+	return []string{name, value}
+}

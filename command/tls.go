@@ -16,7 +16,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/shell"
 )
@@ -212,11 +211,4 @@ func absolute(path string) string {
 		return abs
 	}
 	return path
-}
-
-// readPEM returns the text of a file with certificates or a key. It has no time limit, because the file may be a pipe
-// from a program that asks for a passphrase.
-func readPEM(file string) ([]byte, error) {
-	data, err := os.ReadFile(file)
-	return readfile.UTF8(data), err
 }

@@ -218,14 +218,6 @@ var usableTexts = map[string]string{
 	"client":        "clients only",
 }
 
-// leftText formats the remaining validity of a certificate, in days unless little time is left.
-func leftText(d time.Duration) string {
-	if days := int(d / (24 * time.Hour)); days > 1 {
-		return count(days, "day")
-	}
-	return d.Round(time.Minute).String()
-}
-
 func readBundle(file string) (*pki.Bundle, error) {
 	f, err := os.Open(file)
 	if err != nil {

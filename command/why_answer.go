@@ -238,3 +238,28 @@ func dueNowText(why *api.Why) string {
 	}
 	return fmt.Sprintf("%s (%s): %s", now.Action, now.Code, now.Reason)
 }
+
+// plannedRows returns the rows of "why" about the later periods that cover its job.
+func plannedRows(periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
+	for _, p := range periods {
+		if coversJob(&p, why) && len(rows) < 2*fewPeriods {
+			text := periodSubject(&p) + " from " + instantText(p.From) + " until " + instantText(p.Until) + prefixed(" by ", p.By) + prefixed(": ", p.Note)
+			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + withdrawLine(&p)})
+		}
+	}
+	return rows
+}
+
+// fewPeriods is how many planned periods "why" names.
+const fewPeriods = 3
+
+func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
+	host := cmp.Or(why.Host, why.OnNode)
+	switch {
+	case p.Job != "":
+		return p.Job == why.Name
+	case p.Match == "":
+		return p.Node == host
+	}
+	return targetOf(p.Match, p.Labels).Matches(why.Name, why.Labels) && (p.Node == "" || host == "" || p.Node == host)
+}

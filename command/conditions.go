@@ -1,0 +1,60 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// conditionRows returns a row for each condition of a job, each followed by the suggested repair. It then adds a row
+// for each worker from which the job is withheld. h may be nil.
+func conditionRows(h *api.JobHealth, now time.Time, zone jobZone) (rows [][2]string) {
+	if h == nil {
+		return nil
+	}
+	for _, c := range h.Conditions {
+		text := withErrorLine(zone.convert(conditionText(c, now, false))+textIf(c.Silenced, silencedMark), c.ErrorLine)
+		rows = append(rows, [2]string{conditionLabels[c.Kind], text}, [2]string{"", repairText(c)})
+	}
+	for _, w := range h.Withheld {
+		rows = append(rows, [2]string{"Not on", withheldText(w)})
+	}
+	return rows
+}
+
+// dismissalRows returns a row for each of the newest dismissals.
+func dismissalRows(dismissals []api.Dismissal) [][2]string {
+	const shown = 3
+	return lists.Map(dismissals[max(0, len(dismissals)-shown):], func(d api.Dismissal) [2]string {
+		what := join(", and ", textIf(!d.First.IsZero(), spanText(d.First, d.Last)), textIf(d.Manual, "manual runs up to "+instantText(d.UpTo)))
+		return [2]string{"Dismissed", what + prefixed(", by ", d.By) + ": " + d.Note}
+	})
+}
+
+// problemKinds are the kinds of conditions that are problems, the worst first.
+var problemKinds = []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning}
+
+// problemsText names the problems of a job, and says whether the job is blocked. h may be nil.
+func problemsText(h *api.JobHealth) string {
+	kinds := slices.DeleteFunc(slices.Clone(problemKinds), func(kind string) bool { return h.Condition(kind) == nil })
+	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
+	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)
+	problems := strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)
+	return join(", ", problems, textIf(h.Condition(api.ConditionBlocked) != nil, api.ConditionBlocked))
+}
+
+// pauseOf returns the pause that keeps a job from running, or nil.
+func pauseOf(j *api.Job) *api.Pause {
+	switch {
+	case j.Health == nil:
+		return j.Paused
+	case j.Health.Condition(api.ConditionPaused) == nil:
+		return nil
+	case len(j.PausedOn) == 0, j.Paused != nil && j.Paused.Everywhere:
+		return j.Paused
+	}
+	return &j.PausedOn[0]
+}

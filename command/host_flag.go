@@ -1,0 +1,26 @@
+package command
+
+import "context"
+
+// The help texts of -node in commands that show one job.
+const (
+	hostFlagUsage = "Select the Local job or crontab entry of this `NODE`, if several hosts have a job with the same name."
+	nodeFlagUsage = hostFlagUsage + " For an EveryNode job, show only this node."
+)
+
+// withHostFlag adds -node to a command that shows one job.
+func (c *command) withHostFlag(usage string, run action) action {
+	node := c.flags.String("node", "", usage)
+	return func(ctx context.Context) error {
+		if _, err := c.chooseNamedNode(ctx, *node); err != nil {
+			return err
+		}
+		return run(ctx)
+	}
+}
+
+// asksSingleAgent reports whether the connected agent is known to have no cluster. Texts then omit the name of its node.
+func (c *command) asksSingleAgent(ctx context.Context) bool {
+	cluster, err := c.client.Cluster(ctx)
+	return err == nil && isSingleAgent(&cluster)
+}

@@ -1,0 +1,30 @@
+package command
+
+import (
+	"context"
+	"io"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// noteUncaptured says so if the standard output of the job is not captured.
+func (c *command) noteUncaptured(ctx context.Context) {
+	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout && !job.KeepStdout {
+		c.hintf("the standard output of %s is not stored, because captureStdout or history.keepStdout is false: "+
+			"look for it in the output of the agent, such as journalctl -t yacron2", c.job)
+	}
+}
+
+// printLine writes a line of a job's output to the same stream of the command, and a note to standard error. On a
+// terminal it escapes control sequences unless raw is true.
+func printLine(e Env, line api.LogLine, raw bool) error {
+	w := e.Stdout
+	if line.Stream == "stderr" || line.Stream == api.StreamAgent {
+		w = e.Stderr
+	}
+	if !raw && e.Terminal(w) {
+		line.Line = escapeControls(line.Line)
+	}
+	_, err := io.WriteString(w, line.Line+textIf(!line.Partial, "\n"))
+	return err
+}

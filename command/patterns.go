@@ -1,0 +1,45 @@
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+)
+
+// targetPatterns returns a pattern for each pause or silence that the selection stands for.
+func (c *command) targetPatterns() []string {
+	if len(c.selection.Patterns) == 0 && len(c.selection.Labels) > 0 {
+		return []string{"*"}
+	}
+	return c.selection.Patterns
+}
+
+// changeEach calls change for each pattern, and continues after a failure. If there are several, it first checks all names,
+// so that a misspelled name changes nothing. With -format=json, it prints the results of several patterns as one list.
+func (c *command) changeEach(ctx context.Context, patterns []string, change func(pattern string) error) error {
+	if len(patterns) > 1 {
+		if err := c.checkNames(ctx, patterns); err != nil {
+			return err
+		}
+	}
+	stdout, client, code := c.Stdout, c.client, exitOK
+	printsList, results := c.format == formatJSON && len(patterns) > 1, []json.RawMessage{}
+	for _, pattern := range patterns {
+		var result bytes.Buffer
+		if printsList {
+			c.Stdout = &result
+		}
+		c.client = client // A change may have pointed it to the host of its job.
+		if code = max(code, c.report(change(pattern))); code == exitMisuse {
+			return exitCode(code)
+		}
+		if result.Len() > 0 {
+			results = append(results, result.Bytes())
+		}
+	}
+	if c.Stdout = stdout; printsList {
+		return cmp.Or[error](c.json(results, "  "), exitCode(code))
+	}
+	return exitCode(code)
+}

@@ -1,0 +1,28 @@
+package command
+
+import (
+	"io"
+	"os"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/yacron2/yacron2/agent"
+)
+
+// ProcessEnv returns the environment of this process.
+func ProcessEnv() Env {
+	return Env{
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
+		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal[io.Writer],
+		Account: agent.OwnPaths(), Width: terminalWidth,
+	}
+}
+
+func terminalWidth() int {
+	width, _, err := term.GetSize(int(os.Stdout.Fd()))
+	if err != nil {
+		return 0
+	}
+	return width
+}
