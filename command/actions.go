@@ -21,7 +21,7 @@ jobs were added, changed and removed.`)
 	c.flags.StringVar(&q.Action, "action", "", "List only this `ACTION`, such as start, cancel, pause, resume, approve or reload.")
 	c.flags.StringVar(&q.Who, "who", "", "List only the actions of the token or account with this `NAME`.")
 	most := c.flags.Int("n", 0, "Stop after `COUNT` actions.")
-	c.flags.period(&q.From, &q.To, c.Now, "List only actions since this `TIME`: a duration such as 2h (ago), a date, or an RFC 3339 timestamp.",
+	periodFilter(c.flags, &q.From, &q.To, c.Now, "List only actions since this `TIME`: a duration such as 2h (ago), a date, or an RFC 3339 timestamp.",
 		"List only actions before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {

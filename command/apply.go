@@ -193,7 +193,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		jobs, diags = files.Define(sources)
 		err = diagnosed(a.Env, diags)
 	} else {
-		if files, jobs, diags, err = a.pack(sources); err == nil {
+		if files, jobs, diags, err = pack(a.command, sources); err == nil {
 			p.archive, err = bundle.Pack(files.Files)
 			p.content = bundle.Hash(p.archive)
 		}
@@ -207,7 +207,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	if err != nil {
 		return p, err
 	}
-	plan, err := a.plan(ctx, &current, jobs, alerts)
+	plan, err := makePlan(ctx, a.command, &current, jobs, alerts)
 	p.plan, p.warnings = &plan, diags.Warnings()
 	return p, err
 }

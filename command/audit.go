@@ -34,14 +34,14 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.
 Exit codes: 0 no findings, 1 a firing is unaccounted for or ran twice, or the
 request failed, 2 invalid usage.`)
 	c.addSelection()
-	c.patternFlag("job")
+	patternFlag(c, "job")
 	var from, to time.Time
-	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
+	periodFilter(c.flags, &from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
 		"Audit the firings before this `TIME`; now by default.")
 	all := c.flags.Bool("all", false, "List all jobs, including jobs whose firings all ran exactly once.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		result, err := c.auditWithProgress(ctx, from, to)
+		result, err := auditWithProgress(ctx, c, from, to)
 		if err == nil && !c.selection.IsAll() && len(result.Jobs) == 0 {
 			c.warnf("no job with a schedule matches the selection: yacron2 jobs shows all jobs")
 		}
@@ -53,7 +53,7 @@ request failed, 2 invalid usage.`)
 }
 
 // auditWithProgress shows the progress in one line of a terminal, and erases the line at the end.
-func (c *command) auditWithProgress(ctx context.Context, from, to time.Time) (api.Audit, error) {
+func auditWithProgress(ctx context.Context, c *command, from, to time.Time) (api.Audit, error) {
 	const eraseLine = "\r\x1b[K"
 	shown := false
 	result, err := c.client.AuditSelection(ctx, c.apiSelection(), from, to, func(p api.AuditProgress) {

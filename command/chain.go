@@ -79,7 +79,7 @@ rounds that wait for an approval. A round is one pass through all jobs of a chai
 	at := c.flags.bound("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		round, err := c.resolveAt(ctx, *at, recordedRound)
+		round, err := resolveAt(ctx, c, *at, recordedRound)
 		if err != nil {
 			return err
 		}
@@ -182,25 +182,25 @@ rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
 		if !j.at.IsZero() || !j.from.IsZero() {
 			return j.runPastRounds(ctx)
 		}
-		if err := c.checkParameters(ctx, j.set, true); err != nil {
+		if err := checkParameters(ctx, c, j.set, true); err != nil {
 			return err
 		}
 		start, err := c.client.StartChainWith(ctx, c.job, j.set)
-		if err := c.printRound(start, err); err != nil || !j.wait {
+		if err := printRound(c, start, err); err != nil || !j.wait {
 			return err
 		}
-		return c.followRound(ctx, j.roundNode, start.Firing)
+		return followRound(ctx, c, j.roundNode, start.Firing)
 	}
 }
 
 // printRound prints the result of starting a job in a round.
-func (c *command) printRound(start api.Start, err error) error {
+func printRound(c *command, start api.Start, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason)
 	}
-	c.printStart(start, "on "+plain(start.Node)+" in the round of "+instantText(start.Firing))
+	printStart(c, start, "on "+plain(start.Node)+" in the round of "+instantText(start.Firing))
 	return nil
 }

@@ -24,7 +24,7 @@ approves them. If they change meanwhile, it asks again.`)
 	again := c.flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
 	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
 	return func(ctx context.Context) error {
-		round, err := c.resolveAt(ctx, *at, recordedRound)
+		round, err := resolveAt(ctx, c, *at, recordedRound)
 		if err != nil {
 			return err
 		}
@@ -34,12 +34,12 @@ approves them. If they change meanwhile, it asks again.`)
 		}
 		job, _ := c.client.Job(ctx, c.job) // if that fails, so does the decision
 		if at.IsZero() && len(job.Awaiting) > 0 {
-			if request.Firing, err = c.chooseRound(request.Decision, job.Awaiting); err != nil {
+			if request.Firing, err = chooseRound(c, request.Decision, job.Awaiting); err != nil {
 				return err
 			}
 		}
-		if err := c.decide(ctx, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
-			return c.confirm(done, err)
+		if err := decide(ctx, c, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
+			return confirm(c, done, err)
 		}
 		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))
 		if rest := slices.DeleteFunc(job.Awaiting, func(i api.Instant) bool { return i.Equal(request.Firing.Time) }); len(rest) > 0 {
@@ -50,7 +50,7 @@ approves them. If they change meanwhile, it asks again.`)
 }
 
 // decide sends a decision. On a terminal, it approves only the values that the user has seen and confirmed.
-func (c *command) decide(ctx context.Context, request api.DecisionRequest) error {
+func decide(ctx context.Context, c *command, request api.DecisionRequest) error {
 	if !c.interactive() || request.Decision != api.Approve || request.Firing.IsZero() {
 		return c.client.Decide(ctx, c.job, request)
 	}
@@ -62,7 +62,7 @@ func (c *command) decide(ctx context.Context, request api.DecisionRequest) error
 		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == c.job }); i >= 0 {
 			request.IfUnchanged = chain.Steps[i].Fingerprint
 		}
-		if err := c.confirmValues(&chain); err != nil {
+		if err := confirmValues(c, &chain); err != nil {
 			return err
 		}
 		err = c.client.Decide(ctx, c.job, request)
@@ -78,7 +78,7 @@ func hasValues(chain *api.Chain) bool {
 }
 
 // confirmValues shows the values of a round, if it has any, and returns an error unless the user approves them.
-func (c *command) confirmValues(chain *api.Chain) error {
+func confirmValues(c *command, chain *api.Chain) error {
 	if !hasValues(chain) {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (c *command) confirmValues(chain *api.Chain) error {
 }
 
 // chooseRound returns one of the waiting rounds: the one that the user picks on a terminal, or else the oldest.
-func (c *command) chooseRound(decision string, waiting []api.Instant) (api.Instant, error) {
+func chooseRound(c *command, decision string, waiting []api.Instant) (api.Instant, error) {
 	if len(waiting) == 1 || !c.interactive() {
 		return waiting[0], nil
 	}

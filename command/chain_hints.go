@@ -78,7 +78,7 @@ const (
 )
 
 // noteFailedRounds names the other recent rounds of a chain that "chain retry" could repair, newest first.
-func (c *command) noteFailedRounds(ctx context.Context, chain *api.Chain) {
+func noteFailedRounds(ctx context.Context, c *command, chain *api.Chain) {
 	failed := 0
 	for _, at := range chain.Rounds[:min(len(chain.Rounds), checkedRounds)] {
 		if at.Equal(chain.Firing.Time) {

@@ -20,7 +20,7 @@ func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) 
 		c.node = ""
 	}
 	if c.node != "" {
-		if c.node, err = c.chooseNamedNode(ctx, c.node); err != nil {
+		if c.node, err = chooseNamedNode(ctx, c.command, c.node); err != nil {
 			return err
 		}
 	}
@@ -30,7 +30,7 @@ func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) 
 	case c.node != "" && c.node != cluster.NodeName:
 		c.roundNode = c.node
 		if follows {
-			_, err = c.round(ctx, c.roundNode, time.Time{})
+			_, err = fetchRound(ctx, c.command, c.roundNode, time.Time{})
 		}
 	case c.node == "" && follows && !getsSharedJob(&knownHosts(&cluster)[0], &first):
 		refusal := usagef("each node has its own rounds of %s, and %s does not run it", c.job, cluster.NodeName)
@@ -56,8 +56,8 @@ func (c *jobRun) firstJobOnEachNode(ctx context.Context) (cluster api.Cluster, f
 	return cluster, first, err == nil && first.Host == "" && runsOnEachNode(&first)
 }
 
-// round returns a round of the chain in the arguments, from a node unless that is "".
-func (c *command) round(ctx context.Context, node string, firing time.Time) (api.Chain, error) {
+// fetchRound returns a round of the chain in the arguments, from a node unless that is "".
+func fetchRound(ctx context.Context, c *command, node string, firing time.Time) (api.Chain, error) {
 	if node != "" {
 		return c.client.ChainOn(ctx, c.job, node, firing)
 	}

@@ -35,7 +35,7 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 		if len(from) > 0 {
 			target = startableRound
 		}
-		round, err := c.resolveAt(ctx, *at, target)
+		round, err := resolveAt(ctx, c, *at, target)
 		if err != nil {
 			return err
 		}
@@ -50,23 +50,23 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 		case unknown >= 0:
 			return failf("%s is not a job of this chain", from[unknown])
 		case len(steps) == 0:
-			if err := c.explainNoRetry(ctx, &chain); err != nil || !*wait {
+			if err := explainNoRetry(ctx, c, &chain); err != nil || !*wait {
 				return err
 			}
-			return c.followRound(ctx, "", chain.Firing)
+			return followRound(ctx, c, "", chain.Firing)
 		}
-		values, err := c.valuesForRepeat(ctx, steps, set)
+		values, err := valuesForRepeat(ctx, c, steps, set)
 		if err != nil {
 			return err
 		}
 		firsts := lists.Map(steps, func(s api.Step) string { return s.Name })
-		if err := c.printLaterInheritances(ctx, &chain, firsts, []time.Time{chain.Firing.Time}); err != nil {
+		if err := printLaterInheritances(ctx, c, &chain, firsts, []time.Time{chain.Firing.Time}); err != nil {
 			return err
 		}
-		if err := c.confirmSecondCopy(&chain, steps); err != nil {
+		if err := confirmSecondCopy(c, &chain, steps); err != nil {
 			return err
 		}
-		defer c.noteFailedRounds(ctx, &chain)
+		defer noteFailedRounds(ctx, c, &chain)
 		code := exitOK
 		var names []string
 		for _, s := range steps {
@@ -77,18 +77,18 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 				names = append(names, s.Name)
 			}
 		}
-		code = max(code, c.repeatJobs(ctx, chain.Firing.Time, names, values))
+		code = max(code, repeatJobs(ctx, c, chain.Firing.Time, names, values))
 		if code != exitOK || !*wait {
 			return exitCode(code)
 		}
-		return c.followRound(ctx, "", chain.Firing, steps...)
+		return followRound(ctx, c, "", chain.Firing, steps...)
 	}
 }
 
 // confirmSecondCopy warns if a job that is about to be repeated may still be running. It checks the jobs in firsts
 // and the steps that depend on them. After such a warning on a terminal, it returns an error unless the user
 // confirms.
-func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
+func confirmSecondCopy(c *command, chain *api.Chain, firsts []api.Step) error {
 	repeated, risky := make(map[string]bool), false
 	for _, s := range firsts {
 		repeated[s.Name] = true
@@ -117,7 +117,7 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 
 // repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job has values or is
 // refused. values is the result of valuesForRepeat.
-func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, values map[string]map[string]string) (code int) {
+func repeatJobs(ctx context.Context, c *command, at time.Time, names []string, values map[string]map[string]string) (code int) {
 	for i, name := range names {
 		c.job = name // for the messages
 		var start api.Start
@@ -127,7 +127,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, 
 		} else {
 			start, err = c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
 		}
-		if code = max(code, c.report(c.printRound(start, err))); start.Together {
+		if code = max(code, c.report(printRound(c, start, err))); start.Together {
 			c.printf("Also repeated, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
 			break
 		}
@@ -139,7 +139,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, 
 }
 
 // explainNoRetry says why a round has nothing to repeat.
-func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
+func explainNoRetry(ctx context.Context, c *command, chain *api.Chain) error {
 	if name, ok := stepIn(chain, ""); ok {
 		return failf("the agent has no record of %s in the round of %s", name, instantText(chain.Firing)).
 			withHint("yacron2 runs lists the records; -from JOB repeats a job that has none")
@@ -153,7 +153,7 @@ func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, api.StepBlocked); ok {
 		c.hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
-	c.noteFailedRounds(ctx, chain)
+	noteFailedRounds(ctx, c, chain)
 	return nil
 }
 

@@ -27,7 +27,7 @@ func (c *jobRun) runPastRounds(ctx context.Context) error {
 	if c.job != chain.DAG && !slices.ContainsFunc(p.firsts, func(s api.Step) bool { return s.Name == c.job }) {
 		return failf("%s is not a first job of its chain", c.job).withHint("start the chain at %s, or repeat the step with yacron2 chain retry -from", chain.Name)
 	}
-	if err := cmp.Or(c.checkParameters(ctx, c.set, true), p.checkDeclared()); err != nil {
+	if err := cmp.Or(checkParameters(ctx, c.command, c.set, true), p.checkDeclared()); err != nil {
 		return err
 	}
 	c.job = p.firsts[0].Name // All first jobs have the same schedule.
@@ -80,7 +80,7 @@ func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) erro
 
 // runAt runs the round of -at.
 func (p pastRounds) runAt(ctx context.Context) error {
-	firing, err := p.resolveAt(ctx, *p.at, anyFiring)
+	firing, err := resolveAt(ctx, p.command, *p.at, anyFiring)
 	if err != nil {
 		return err
 	}
@@ -121,12 +121,12 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 
 // hasFailed reports whether the agent shows a round that has stopped with work undone.
 func (p pastRounds) hasFailed(ctx context.Context, firing time.Time) bool {
-	round, _ := p.round(ctx, p.roundNode, firing) // Without an answer, nothing is known to have failed.
+	round, _ := fetchRound(ctx, p.command, p.roundNode, firing) // Without an answer, nothing is known to have failed.
 	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.Stopped || needsRepeat(&s) })
 }
 
 func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
-	before, _ := p.round(ctx, p.roundNode, firing) // the start reports errors
+	before, _ := fetchRound(ctx, p.command, p.roundNode, firing) // the start reports errors
 	if p.wouldStartPartly(&before) {
 		return failf("the round of %s has several first jobs and no records, so it starts only with -again", instantText(api.At(firing))).
 			withHint("yacron2 runs shows whether the jobs have run")
@@ -135,7 +135,7 @@ func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) e
 		return err
 	}
 	began := p.Now()
-	err := p.followRound(ctx, p.roundNode, api.At(firing), firstJobs(&before)...)
+	err := followRound(ctx, p.command, p.roundNode, api.At(firing), firstJobs(&before)...)
 	p.longest = max(p.longest, p.Now().Sub(began))
 	return err
 }
@@ -151,7 +151,7 @@ func (p pastRounds) wouldStartPartly(round *api.Chain) bool {
 func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 	if p.again && len(p.firsts) > 1 && len(p.set) == 0 { // One request keeps a step that joins them from running twice.
 		names := lists.Map(p.firsts, func(s api.Step) string { return s.Name })
-		return failedIf(p.repeatJobs(ctx, firing, names, nil) != exitOK)
+		return failedIf(repeatJobs(ctx, p.command, firing, names, nil) != exitOK)
 	}
 	var refusals []error
 	for _, first := range p.firsts {
@@ -159,7 +159,7 @@ func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 		start, err := starter.startUnlessForbidden(ctx, firing)
 		if hasRun(err) {
 			refusals = append(refusals, err)
-		} else if err := starter.printRound(start, err); err != nil {
+		} else if err := printRound(starter.command, start, err); err != nil {
 			return err
 		}
 	}

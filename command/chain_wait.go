@@ -43,7 +43,7 @@ type roundFollower struct {
 // followRound prints the progress of a round until all its jobs have ended. It returns an error unless the round has
 // succeeded. replaced has the earlier state of the jobs that the caller has just started. The agent may show that state a
 // little longer, if a different node runs them.
-func (c *command) followRound(ctx context.Context, node string, firing api.Instant, replaced ...api.Step) error {
+func followRound(ctx context.Context, c *command, node string, firing api.Instant, replaced ...api.Step) error {
 	f := roundFollower{command: c, node: node, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
 	for lastKnown := c.Now(); ; {
 		chain, err := f.fetch(ctx)
@@ -66,7 +66,7 @@ var errRoundNotKnown = errors.New("the agent lacks the records of the round")
 
 // fetch returns the round. It returns errRoundNotKnown if the agent cannot tell whether the round has ended.
 func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
-	chain, err := f.round(ctx, f.node, f.firing.Time)
+	chain, err := fetchRound(ctx, f.command, f.node, f.firing.Time)
 	_, lacksRecords := stepIn(&chain, "")
 	if lacksRecords && !slices.ContainsFunc(chain.Steps, isInProgress) {
 		return chain, errRoundNotKnown

@@ -14,7 +14,7 @@ history. Then add nodes with "yacron2 cluster invite".
 
 The command first listens for a few seconds, and fails if an existing cluster
 tries to reach a member at this address, as it does after a reinstallation.`)
-	s := c.nodeSetupFlags()
+	s := nodeSetupFlags(c)
 	var signers []string
 	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
 	force := c.flags.Bool("force", false, "Skip the check for an existing cluster. If this host belongs to a cluster, jobs can run twice.")

@@ -23,7 +23,7 @@ token for a name replaces the earlier one.
 
 With -reusable, NAME is a pattern such as 'web*', and the token works until it
 expires or is revoked.`+adminHelp)
-	request := c.inviteFlags()
+	request := inviteFlags(c)
 	list := c.flags.Bool("list", false, "List the open invitations instead.")
 	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
 	c.formatFlag()
@@ -35,7 +35,7 @@ expires or is revoked.`+adminHelp)
 		case term != "" && (*list || *revoke):
 			return usagef("%s cannot be combined with -list or -revoke", term)
 		case *list:
-			return c.listInvitations(ctx)
+			return listInvitations(ctx, c)
 		case len(c.args) == 0:
 			return usagef("the name of a node is required")
 		case *revoke && q.Replace:
@@ -46,12 +46,12 @@ expires or is revoked.`+adminHelp)
 			})
 		}
 		q.Name = c.args[0]
-		return c.invite(ctx, q)
+		return invite(ctx, c, q)
 	}
 }
 
 // inviteFlags adds the options of a new invitation. The returned function builds the request from the parsed options.
-func (c *command) inviteFlags() func() api.InviteRequest {
+func inviteFlags(c *command) func() api.InviteRequest {
 	var q api.InviteRequest
 	var removeAfter time.Duration
 	ttl := time.Hour
@@ -87,7 +87,7 @@ func firstTerm(q api.InviteRequest) string {
 	)
 }
 
-func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
+func invite(ctx context.Context, c *command, q api.InviteRequest) error {
 	switch {
 	case q.IfNeeded && (q.Replace || q.Reusable):
 		return usagef("-if-needed cannot be combined with -replace or -reusable")
@@ -118,7 +118,7 @@ func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
 	})
 }
 
-func (c *command) listInvitations(ctx context.Context) error {
+func listInvitations(ctx context.Context, c *command) error {
 	open, err := c.client.Invitations(ctx)
 	return c.show(open, changeError(err), func() {
 		if len(open) == 0 {

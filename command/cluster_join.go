@@ -32,9 +32,9 @@ worker needs no address, because other nodes never connect to it.
 
 If this node has joined before, the command asks the voters whether it is still
 a member, and joins again if it was removed.`)
-	s := c.nodeSetupFlags()
+	s := nodeSetupFlags(c)
 	return func(ctx context.Context) error {
-		token, err := c.readToken()
+		token, err := readToken(c)
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ func (s *nodeSetup) printRole(ctx context.Context, c *command, admitted *roster.
 }
 
 // readToken returns the token of the command's argument.
-func (c *command) readToken() (*roster.Token, error) {
+func readToken(c *command) (*roster.Token, error) {
 	if len(c.args) == 0 {
 		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
 	}

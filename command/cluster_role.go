@@ -21,7 +21,7 @@ The change is refused if no majority of the remaining voters is reachable.`+admi
 			return usagef("the name of a node is required")
 		}
 		member, err := c.client.Demote(ctx, api.DemoteRequest{Name: c.args[0], Force: *force})
-		return c.showRole(member, err)
+		return showRole(c, member, err)
 	}
 }
 
@@ -35,7 +35,7 @@ promotion waits until three nodes can vote. A confined worker cannot be promoted
 			return usagef("the name of a node is required")
 		}
 		member, err := c.client.Promote(ctx, api.PromoteRequest{Name: c.args[0]})
-		return c.showRole(member, err)
+		return showRole(c, member, err)
 	}
 }
 
@@ -60,7 +60,7 @@ node's own configuration. A confined worker has only the tags in the member list
 }
 
 // showRole prints the result of a change of roles.
-func (c *command) showRole(m api.RosterMember, err error) error {
+func showRole(c *command, m api.RosterMember, err error) error {
 	return c.show(m, changeError(err), func() {
 		c.printf("%s is a %s.\n", plain(m.Name), plain(m.Role))
 		if m.Note != "" {

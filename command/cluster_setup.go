@@ -47,7 +47,7 @@ type nodeSetup struct {
 	applies bool   // there is to be such a section
 }
 
-func (c *command) nodeSetupFlags() *nodeSetup {
+func nodeSetupFlags(c *command) *nodeSetup {
 	s := new(nodeSetup)
 	s.Account = c.Account
 	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")

@@ -82,7 +82,7 @@ func TestClusterJoinReadsSavedTokens(t *testing.T) {
 		token[:60] + " \r\n  " + token[60:], "```\n" + token + "\n```\n", "\xff\xfe" + strings.Join(strings.Split(token+"\r\n", ""), "\x00") + "\x00",
 	} {
 		c := &command{Env: Env{Stdin: strings.NewReader(text)}, args: []string{"-"}}
-		got, err := c.readToken()
+		got, err := readToken(c)
 		require.NoError(t, err, "token saved as %q", text)
 		assert.Equal(t, "b", got.Name, "node name in the token saved as %q", text)
 	}

@@ -106,7 +106,7 @@ func Run(args []string, env Env) int {
 	}
 	root, all := &command{Env: env}, commands(env)
 	if slices.Equal(args, []string{sshrelay.Command}) {
-		return root.serveRelay()
+		return serveRelay(root)
 	}
 	completes := env.Getenv("COMP_LINE") != ""
 	if !completes && len(args) == 0 {
@@ -175,6 +175,6 @@ func versionCommand(c *command) action {
 }
 
 // serveRelay is the hidden command that ssh starts on the host.
-func (c *command) serveRelay() int {
+func serveRelay(c *command) int {
 	return c.report(sshrelay.Serve(context.Background(), c.Stdin, c.Stdout, c.chooseForRelay))
 }

@@ -45,12 +45,12 @@ not available, 2 invalid usage.`)
 		}
 		ctx, stop := untilStopped(ctx)
 		defer stop()
-		return c.serveDashboard(ctx, listener)
+		return serveDashboard(ctx, c, listener)
 	}
 }
 
 // serveDashboard prints the link, and serves the dashboard until ctx ends.
-func (c *command) serveDashboard(ctx context.Context, listener net.Listener) error {
+func serveDashboard(ctx context.Context, c *command, listener net.Listener) error {
 	secret := rand.Text()
 	server := &http.Server{Handler: withPage(withSecret(secret, agentProxy(c.client))), ReadHeaderTimeout: 10 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() }) // Shutdown would wait for the event streams.

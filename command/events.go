@@ -32,17 +32,17 @@ Exit codes: 1 the connection failed or was lost, 2 invalid usage.`)
 	c.flags.StringVar(&filter.After, "after", "", "Resume after the event with this `ID` (see -format=json), if later events are still buffered.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		polls := c.newPollNamer()
+		polls := newPollNamer(c)
 		return c.client.Events(ctx, filter, func(e api.Event) error {
 			if c.format != formatJSON && e.Job != "" {
 				e.Trigger = polls.trigger(ctx, e.Job, e.Node, e.Trigger)
 			}
-			return c.printEvent(e)
+			return printEvent(c, e)
 		})
 	}
 }
 
-func (c *command) printEvent(e api.Event) error {
+func printEvent(c *command, e api.Event) error {
 	if c.format == formatJSON {
 		return c.json(struct {
 			ID string `json:"id"`

@@ -10,7 +10,7 @@ import (
 )
 
 // patternFlag adds an option that takes the same names or patterns as the arguments. An empty value selects all jobs.
-func (c *command) patternFlag(name string) {
+func patternFlag(c *command, name string) {
 	c.flags.repeatable(name, "A `PATTERN` of job names, the same as an argument. Can be repeated.", func(pattern string) error {
 		c.selecting.patterns = append(c.selecting.patterns, cmp.Or(pattern, "*"))
 		return nil
@@ -19,7 +19,7 @@ func (c *command) patternFlag(name string) {
 
 // warnIfNoJobMatches explains an empty result of a command that reads past records. An unknown name is not an error there,
 // because its job may have been removed.
-func (c *command) warnIfNoJobMatches(ctx context.Context) {
+func warnIfNoJobMatches(ctx context.Context, c *command) {
 	if c.selection.IsAll() {
 		return
 	}
@@ -29,9 +29,9 @@ func (c *command) warnIfNoJobMatches(ctx context.Context) {
 	}
 }
 
-// period adds the options from and to. Each names an instant, also as a duration before now. The period excludes the
+// periodFilter adds the options from and to. Each names an instant, also as a duration before now. The period excludes the
 // instant to, so a date there stands for the end of that day.
-func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
+func periodFilter(f flagSet, from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
 	end := ""
 	setEnd := func() (err error) {
 		*to, err = timetext.ParseEnd(end, *from, now().UTC())

@@ -27,7 +27,7 @@ const (
 )
 
 // resolveAt returns the firing or round that the option -at names. A time names itself. For a date, see day.choose.
-func (c *command) resolveAt(ctx context.Context, at timetext.Bound, target dateTarget) (time.Time, error) {
+func resolveAt(ctx context.Context, c *command, at timetext.Bound, target dateTarget) (time.Time, error) {
 	if !at.IsDate {
 		return at.Time, nil
 	}
@@ -45,7 +45,7 @@ func (c *command) resolveAt(ctx context.Context, at timetext.Bound, target dateT
 	}
 	d := day{date: at, zone: zone, job: c.job}
 
-	due, err := c.dueFirings(ctx, job.Name, d)
+	due, err := dueFirings(ctx, c, job.Name, d)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -53,7 +53,7 @@ func (c *command) resolveAt(ctx context.Context, at timetext.Bound, target dateT
 	if dueAtMidnight && d.contains(at.Time) {
 		return at.Time, nil
 	}
-	archived, err := c.archivedFirings(ctx, &chain, job.Host, d, due)
+	archived, err := archivedFirings(ctx, c, &chain, job.Host, d, due)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -138,7 +138,7 @@ func (d day) option(at time.Time) string {
 const apiPageSize = 1000
 
 // dueFirings returns the past firings of a job's schedule that a date can select.
-func (c *command) dueFirings(ctx context.Context, job string, d day) ([]time.Time, error) {
+func dueFirings(ctx context.Context, c *command, job string, d day) ([]time.Time, error) {
 	atMidnight, err := c.client.Next(ctx, job, 1, d.date.Add(-time.Second))
 	if err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (c *command) dueFirings(ctx context.Context, job string, d day) ([]time.Tim
 
 // archivedFirings returns the firings of a chain's first jobs that have a record in the archive and may be on a day.
 // host is "" for a shared job.
-func (c *command) archivedFirings(ctx context.Context, chain *api.Chain, host string, d day, due []time.Time) ([]time.Time, error) {
+func archivedFirings(ctx context.Context, c *command, chain *api.Chain, host string, d day, due []time.Time) ([]time.Time, error) {
 	// The archive is ordered by the start of a run. The margin covers splay, and an exact match outside the day.
 	const margin = 24 * time.Hour
 	from, to := d.date.First(d.zone).Add(-margin), d.date.Last(d.zone).Add(margin)
@@ -167,7 +167,7 @@ func (c *command) archivedFirings(ctx context.Context, chain *api.Chain, host st
 	}
 	var firings []time.Time
 	for _, q := range queries {
-		err := c.forEachRecord(ctx, q, func(r *api.RunRecord) { firings = append(firings, firingsOf(r, due)...) })
+		err := forEachRecord(ctx, c, q, func(r *api.RunRecord) { firings = append(firings, firingsOf(r, due)...) })
 		if err != nil {
 			return nil, err
 		}
@@ -176,7 +176,7 @@ func (c *command) archivedFirings(ctx context.Context, chain *api.Chain, host st
 }
 
 // forEachRecord visits the records on all pages of a query for one job.
-func (c *command) forEachRecord(ctx context.Context, q api.RunQuery, visit func(*api.RunRecord)) error {
+func forEachRecord(ctx context.Context, c *command, q api.RunQuery, visit func(*api.RunRecord)) error {
 	q.Limit = apiPageSize
 	for {
 		page, err := c.client.QueryRuns(ctx, q)

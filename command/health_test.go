@@ -32,7 +32,7 @@ func TestRetryOfAStepThatMayStillRun(t *testing.T) {
 	}{{"", "", false, true}, {"", "y\n", true, true}, {"", "\n", true, false}, {"dump", "n\n", true, false}} {
 		var notes bytes.Buffer
 		c := &command{Env: Env{Stdin: bytes.NewBufferString(test.answer), Stderr: &notes, Terminal: func(io.Writer) bool { return test.terminal }}}
-		err := c.confirmSecondCopy(&chain, startingPoints(&chain, strings.Fields(test.from)...))
+		err := confirmSecondCopy(c, &chain, startingPoints(&chain, strings.Fields(test.from)...))
 		if (err == nil) != test.repeats || !strings.Contains(notes.String(), "upload may still be running on b") {
 			t.Errorf("%+v: %v after %q", test, err, &notes)
 		}

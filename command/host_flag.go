@@ -9,10 +9,10 @@ const (
 )
 
 // withHostFlag adds -node to a command that shows one job.
-func (c *command) withHostFlag(usage string, run action) action {
+func withHostFlag(c *command, usage string, run action) action {
 	node := c.flags.String("node", "", usage)
 	return func(ctx context.Context) error {
-		if _, err := c.chooseNamedNode(ctx, *node); err != nil {
+		if _, err := chooseNamedNode(ctx, c, *node); err != nil {
 			return err
 		}
 		return run(ctx)
@@ -20,7 +20,7 @@ func (c *command) withHostFlag(usage string, run action) action {
 }
 
 // asksSingleAgent reports whether the connected agent is known to have no cluster. Texts then omit the name of its node.
-func (c *command) asksSingleAgent(ctx context.Context) bool {
+func asksSingleAgent(ctx context.Context, c *command) bool {
 	cluster, err := c.client.Cluster(ctx)
 	return err == nil && isSingleAgent(&cluster)
 }

@@ -15,7 +15,7 @@ import (
 // namesakes returns all jobs with the name given on the command line: first the connected node's job, if any, and
 // then the jobs of other hosts. If node is "" and a shared job has the name, only the shared job is returned. Errors
 // are ignored, because the caller's next request reports them.
-func (c *command) namesakes(ctx context.Context, node string) []api.Job {
+func namesakes(ctx context.Context, c *command, node string) []api.Job {
 	own, err := c.client.Job(ctx, c.job)
 	if err != nil && api.StatusOf(err) != http.StatusNotFound {
 		return nil
@@ -29,13 +29,13 @@ func (c *command) namesakes(ctx context.Context, node string) []api.Job {
 
 // chooseNode points the client to the node that a command is about, and returns its name. That is the value of -node,
 // or else the other host to which the job belongs, or "".
-func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
+func chooseNode(ctx context.Context, c *command, node string) (string, error) {
 	named := node != "" && node != api.OwnerNode
-	if named && c.belongsTo(ctx, node) {
+	if named && belongsTo(ctx, c, node) {
 		c.client = c.client.OnNode(node)
 		return node, nil
 	}
-	jobs := c.namesakes(ctx, node)
+	jobs := namesakes(ctx, c, node)
 	hosts := hostsOf(jobs)
 	switch {
 	case len(jobs) == 0 || jobs[0].Host == "" || slices.Contains(hosts, node):
@@ -57,21 +57,21 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 }
 
 // belongsTo reports whether a host has its own job with the name in the arguments. This is cheaper than namesakes.
-func (c *command) belongsTo(ctx context.Context, host string) bool {
+func belongsTo(ctx context.Context, c *command, host string) bool {
 	job, _ := c.client.OnNode(host).Job(ctx, c.job) // the next request reports an error
 	return job.Host == host
 }
 
 // chooseNamedNode is like chooseNode, for commands in which -node must be the name of a node.
-func (c *command) chooseNamedNode(ctx context.Context, node string) (string, error) {
+func chooseNamedNode(ctx context.Context, c *command, node string) (string, error) {
 	if node == allNodes || node == api.OwnerNode {
 		return "", usagef("-node=%s: must be the name of a node", node)
 	}
-	return c.chooseNode(ctx, node)
+	return chooseNode(ctx, c, node)
 }
 
 // placeText says where a request was carried out. node is "" for the connected one.
-func (c *command) placeText(node string) string {
+func placeText(c *command, node string) string {
 	return cmp.Or(prefixed("on ", plain(node)), "at "+c.client.Address())
 }
 
@@ -115,13 +115,13 @@ func getsSharedJob(host *health.Host, job *api.Job) bool {
 }
 
 // isJob reports whether any host has a job with exactly this name.
-func (c *command) isJob(ctx context.Context, name string) bool {
+func isJob(ctx context.Context, c *command, name string) bool {
 	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: name}) // The next request reports an error.
 	return len(jobs) > 0
 }
 
 // checkNames returns an error for the first name that no job of any host has. It skips patterns.
-func (c *command) checkNames(ctx context.Context, patterns []string) error {
+func checkNames(ctx context.Context, c *command, patterns []string) error {
 	for _, name := range slices.DeleteFunc(slices.Clone(patterns), jobset.IsPattern) {
 		_, err := c.client.Job(ctx, name)
 		if api.StatusOf(err) == http.StatusNotFound {

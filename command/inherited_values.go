@@ -65,14 +65,14 @@ func (i inheritance) options() string {
 	return shell.Join(args...)
 }
 
-func (c *command) printInheritance(i inheritance) {
+func printInheritance(c *command, i inheritance) {
 	if len(i.values) > 0 {
 		c.hintf("%s keeps %s from its earlier run of %s", i.job.Name, i.options(), instantText(i.run.Firing))
 	}
 }
 
 // printLaterInheritances prints the values that the steps after some jobs inherit when these jobs are repeated.
-func (c *command) printLaterInheritances(ctx context.Context, chain *api.Chain, repeated []string, firings []time.Time) error {
+func printLaterInheritances(ctx context.Context, c *command, chain *api.Chain, repeated []string, firings []time.Time) error {
 	repeated = slices.Clone(repeated)
 	for _, s := range chain.Steps {
 		if !slices.ContainsFunc(s.After, func(name string) bool { return slices.Contains(repeated, name) }) {
@@ -82,12 +82,12 @@ func (c *command) printLaterInheritances(ctx context.Context, chain *api.Chain, 
 
 		// A parameter with a source gets a new value from there.
 		withoutSource := slices.DeleteFunc(slices.Clone(s.Parameters), func(p api.Parameter) bool { return p.From != "" })
-		found, err := c.findInheritances(ctx, &api.Job{Name: s.Name, Parameters: withoutSource}, "", firings, nil)
+		found, err := findInheritances(ctx, c, &api.Job{Name: s.Name, Parameters: withoutSource}, "", firings, nil)
 		if err != nil {
 			return err
 		}
 		for _, i := range found {
-			c.printInheritance(i)
+			printInheritance(c, i)
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func canInherit(job *api.Job, set map[string]string) bool {
 
 // findInheritances returns an entry for each of the firings whose repeat inherits values. firings must be sorted and not
 // empty. If node is not "", only the runs on that node count.
-func (c *command) findInheritances(ctx context.Context, job *api.Job, node string, firings []time.Time, set map[string]string) ([]inheritance, error) {
+func findInheritances(ctx context.Context, c *command, job *api.Job, node string, firings []time.Time, set map[string]string) ([]inheritance, error) {
 	if !canInherit(job, set) {
 		return nil, nil
 	}
@@ -119,7 +119,7 @@ func (c *command) findInheritances(ctx context.Context, job *api.Job, node strin
 	var found []inheritance
 	for _, triggers := range [][]string{{"manual"}, {"retry", "after"}} {
 		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-clockMargin), Trigger: triggers}
-		if err := c.forEachRecord(ctx, query, keepNewest); err != nil {
+		if err := forEachRecord(ctx, c, query, keepNewest); err != nil {
 			return nil, err
 		}
 		found = nil

@@ -22,12 +22,12 @@ Shows a job with its current runs and latest result on all nodes, and all keys
 that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(hostFlagUsage, func(ctx context.Context) error {
+	return withHostFlag(c, hostFlagUsage, func(ctx context.Context) error {
 		job, err := c.scopedClient().Job(ctx, c.job)
 		return c.show(&job, err, func() {
 			printJob(c.Env, &job)
 			if !job.Remote {
-				c.printDefinition(ctx)
+				printDefinition(ctx, c)
 			}
 		})
 	})
@@ -37,7 +37,7 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 var keysInSummary = []string{"command", "script", "schedule", "after", "description"}
 
 // printDefinition prints the other keys of the job in the arguments.
-func (c *command) printDefinition(ctx context.Context) {
+func printDefinition(ctx context.Context, c *command) {
 	d, err := c.client.JobDefinition(ctx, c.job)
 	if err != nil {
 		c.warnf("cannot read the job's definition: %v", err)

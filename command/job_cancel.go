@@ -44,25 +44,25 @@ the request failed, 2 invalid usage.`)
 		case *run != "" && (*lost || *retries || *node != ""):
 			return usagef("-run cannot be combined with -lost, -retries or -node")
 		case *run != "":
-			return c.cancelRun(ctx, *run)
+			return cancelRun(ctx, c, *run)
 		case *lost && (*retries || *node != ""):
 			return usagef("-lost cannot be combined with -retries or -node")
 		case *lost:
-			return c.cancelLost(ctx)
+			return cancelLost(ctx, c)
 		case *retries && *node != "":
 			return usagef("-retries cannot be combined with -node")
 		case *retries:
-			return c.confirm("Cancelled the pending retries of", c.client.CancelRetries(ctx, c.job))
+			return confirm(c, "Cancelled the pending retries of", c.client.CancelRetries(ctx, c.job))
 		case *node == allNodes:
-			return c.cancelOnAll(ctx)
+			return cancelOnAll(ctx, c)
 		case *node != "":
-			return c.suggestLost(ctx, *node, c.cancelOnChosen(ctx, *node))
+			return suggestLost(ctx, c, *node, cancelOnChosen(ctx, c, *node))
 		}
-		return c.suggestLost(ctx, "", c.cancelWhereRunning(ctx))
+		return suggestLost(ctx, c, "", cancelWhereRunning(ctx, c))
 	}
 }
 
-func (c *command) cancelLost(ctx context.Context) error {
+func cancelLost(ctx context.Context, c *command) error {
 	nodes, err := c.client.CancelLost(ctx, c.job)
 	if err == nil && len(nodes) == 0 {
 		return failf("%s has no run on a node that does not answer", c.job)
@@ -74,7 +74,7 @@ func (c *command) cancelLost(ctx context.Context) error {
 }
 
 // suggestLost adds a hint to the error of a cancellation if -lost can give up a run on the node. With "", any node counts.
-func (c *command) suggestLost(ctx context.Context, node string, err error) error {
+func suggestLost(ctx context.Context, c *command, node string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -92,47 +92,47 @@ func (c *command) suggestLost(ctx context.Context, node string, err error) error
 }
 
 // cancelWhereRunning cancels the job if it is running on exactly one node.
-func (c *command) cancelWhereRunning(ctx context.Context) error {
-	nodes, _ := c.runningAnywhere(ctx) // the next request reports an error
+func cancelWhereRunning(ctx context.Context, c *command) error {
+	nodes, _ := runningAnywhere(ctx, c) // the next request reports an error
 	if len(nodes) == 0 {
-		nodes = c.nodesOfRemovedRuns(ctx)
+		nodes = nodesOfRemovedRuns(ctx, c)
 	}
 	switch {
 	case len(nodes) > 1:
 		return usagef("%s is running on several nodes: %s", c.job, namesText(nodes, listedHosts)).
 			withHint("choose one with -node, or use -node=all")
 	case len(nodes) == 1:
-		return c.cancelOn(ctx, nodes[0])
-	case len(hostsOf(c.namesakes(ctx, ""))) > 1:
+		return cancelOn(ctx, c, nodes[0])
+	case len(hostsOf(namesakes(ctx, c, ""))) > 1:
 		return failf("%s is not running on any node", c.job)
 	}
 	// A start that waits on the owner for a slot is not a run yet, so the connected node does not list it.
 	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
-	if owner := c.ownerIn(ctx, &cluster); owner != "" && owner != cluster.NodeName {
-		if err := c.cancelOn(ctx, owner); err == nil || errors.Is(err, errNotEnded) {
+	if owner := ownerIn(ctx, c, &cluster); owner != "" && owner != cluster.NodeName {
+		if err := cancelOn(ctx, c, owner); err == nil || errors.Is(err, errNotEnded) {
 			return err
 		}
 	}
-	return c.cancelOnChosen(ctx, "") // The run may have only just started.
+	return cancelOnChosen(ctx, c, "") // The run may have only just started.
 }
 
 // cancelOnChosen cancels the job on the node that chooseNode selects.
-func (c *command) cancelOnChosen(ctx context.Context, node string) error {
-	node, err := c.chooseNode(ctx, node)
+func cancelOnChosen(ctx context.Context, c *command, node string) error {
+	node, err := chooseNode(ctx, c, node)
 	switch {
 	case err != nil:
 		return err
 	case node == "":
-		return c.cancelHere(ctx)
+		return cancelHere(ctx, c)
 	}
-	return c.cancelOn(ctx, node)
+	return cancelOn(ctx, c, node)
 }
 
 // cancelHere cancels the job on the connected node. If only a retry is pending, the error says how to drop it.
-func (c *command) cancelHere(ctx context.Context) error {
+func cancelHere(ctx context.Context, c *command) error {
 	waiting, stop := context.WithTimeoutCause(ctx, cancelWait, errNotEnded)
 	defer stop()
-	err := c.confirm("Cancelled", c.client.Cancel(waiting, c.job))
+	err := confirm(c, "Cancelled", c.client.Cancel(waiting, c.job))
 	if api.StatusOf(err) != http.StatusConflict {
 		return err
 	}
@@ -142,36 +142,36 @@ func (c *command) cancelHere(ctx context.Context) error {
 	return err
 }
 
-func (c *command) cancelOnAll(ctx context.Context) error {
+func cancelOnAll(ctx context.Context, c *command) error {
 	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
 	if err := checkMember(&cluster); err != nil {
 		return err
 	}
-	nodes, err := c.runningAnywhere(ctx)
+	nodes, err := runningAnywhere(ctx, c)
 	if len(nodes) == 0 {
-		nodes = c.nodesOfRemovedRuns(ctx)
+		nodes = nodesOfRemovedRuns(ctx, c)
 	}
 	if len(nodes) == 0 {
 		return cmp.Or[error](err, failf("%s is not running on any node", c.job))
 	}
 	errs := make([]error, len(nodes))
-	lists.Parallel(nodes, func(i int, node string) { errs[i] = c.endRunsOn(ctx, node) })
+	lists.Parallel(nodes, func(i int, node string) { errs[i] = endRunsOn(ctx, c, node) })
 	code := exitOK
 	for i, node := range nodes {
-		code = max(code, c.report(c.suggestLost(ctx, node, c.confirmCancelled(node, errs[i]))))
+		code = max(code, c.report(suggestLost(ctx, c, node, confirmCancelled(c, node, errs[i]))))
 	}
 	return exitCode(code)
 }
 
 // nodesOfRemovedRuns returns the nodes on which the job in the arguments is still running after it was removed or renamed.
-func (c *command) nodesOfRemovedRuns(ctx context.Context) []string {
+func nodesOfRemovedRuns(ctx context.Context, c *command) []string {
 	runs, _ := c.client.RemovedRuns(ctx) // the next request reports an error
 	runs = slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return r.Job != c.job })
 	return lists.Distinct(lists.Map(runs, func(r api.RemovedRun) string { return r.Node }))
 }
 
 // runningNodes returns the nodes on which the job in the arguments is running.
-func (c *command) runningNodes(ctx context.Context) ([]string, error) {
+func runningNodes(ctx context.Context, c *command) ([]string, error) {
 	job, err := c.client.AllNodes().Job(ctx, c.job)
 	nodes := lists.Map(job.RunningOn, func(r api.RunningRun) string { return r.Node })
 	slices.Sort(nodes)
@@ -179,20 +179,20 @@ func (c *command) runningNodes(ctx context.Context) ([]string, error) {
 }
 
 // runningAnywhere is like runningNodes, but also checks all hosts that have their own job with the same name.
-func (c *command) runningAnywhere(ctx context.Context) ([]string, error) {
-	jobs := c.namesakes(ctx, "")
+func runningAnywhere(ctx context.Context, c *command) ([]string, error) {
+	jobs := namesakes(ctx, c, "")
 	if len(hostsOf(jobs)) == 0 {
-		return c.runningNodes(ctx)
+		return runningNodes(ctx, c)
 	}
 	return hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Running })), nil
 }
 
-func (c *command) cancelOn(ctx context.Context, node string) error {
-	return c.confirmCancelled(node, c.endRunsOn(ctx, node))
+func cancelOn(ctx context.Context, c *command, node string) error {
+	return confirmCancelled(c, node, endRunsOn(ctx, c, node))
 }
 
 // confirmCancelled prints that the runs on a node have ended, unless there is an error.
-func (c *command) confirmCancelled(node string, err error) error {
+func confirmCancelled(c *command, node string, err error) error {
 	if err == nil {
 		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
 	}
@@ -200,18 +200,18 @@ func (c *command) confirmCancelled(node string, err error) error {
 }
 
 // endRunsOn cancels the job's runs on a node, and waits for their end. The agent itself waits only a few seconds.
-func (c *command) endRunsOn(ctx context.Context, node string) error {
+func endRunsOn(ctx context.Context, c *command, node string) error {
 	deadline := c.Now().Add(cancelWait)
-	cancelled, _ := c.runIDsOn(ctx, node) // the next request reports an error
+	cancelled, _ := runIDsOn(ctx, c, node) // the next request reports an error
 	done, err := c.client.CancelOn(ctx, c.job, node)
 	if err != nil {
 		return err
 	}
-	return c.awaitCancelled(ctx, node, cancelled, done, deadline)
+	return awaitCancelled(ctx, c, node, cancelled, done, deadline)
 }
 
 // awaitCancelled waits until some runs on a node have ended. done is the agent's response to their cancellation.
-func (c *command) awaitCancelled(ctx context.Context, node string, cancelled []string, done api.Start, deadline time.Time) error {
+func awaitCancelled(ctx context.Context, c *command, node string, cancelled []string, done api.Start, deadline time.Time) error {
 	switch {
 	case done.State == api.StartFailed:
 		return failf("%s: %s", node, done.Reason)
@@ -222,7 +222,7 @@ func (c *command) awaitCancelled(ctx context.Context, node string, cancelled []s
 	ctx, stop := context.WithTimeout(ctx, deadline.Sub(c.Now()))
 	defer stop()
 	for pause := retryPause(0); c.Now().Before(deadline) && pause.sleep(ctx) == nil; {
-		switch running, err := c.runIDsOn(ctx, node); {
+		switch running, err := runIDsOn(ctx, c, node); {
 		case err != nil: // The agent may be restarting.
 		case len(cancelled) == 0: // The connected node had not heard of the run yet.
 			cancelled = running
@@ -234,7 +234,7 @@ func (c *command) awaitCancelled(ctx context.Context, node string, cancelled []s
 }
 
 // runIDsOn returns the job's runs in progress on a node, even if the job has been removed or the node does not answer.
-func (c *command) runIDsOn(ctx context.Context, node string) (ids []string, err error) {
+func runIDsOn(ctx context.Context, c *command, node string) (ids []string, err error) {
 	job, err := c.client.AllNodes().OnNode(node).Job(ctx, c.job)
 	if err != nil && api.StatusOf(err) != http.StatusNotFound {
 		return nil, err
@@ -254,7 +254,7 @@ func (c *command) runIDsOn(ctx context.Context, node string) (ids []string, err 
 }
 
 // confirm prints that an action on the job in the arguments is done, unless it returned an error.
-func (c *command) confirm(done string, err error) error {
+func confirm(c *command, done string, err error) error {
 	if err == nil {
 		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
 	}

@@ -20,12 +20,12 @@ them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(nodeFlagUsage, func(ctx context.Context) error {
+	return withHostFlag(c, nodeFlagUsage, func(ctx context.Context) error {
 		if *n < 1 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
-		c.noteIgnoredNode(ctx)
-		runs, err := c.fetchRuns(ctx, *n)
+		noteIgnoredNode(ctx, c)
+		runs, err := fetchRuns(ctx, c, *n)
 		if c.format != formatJSON || c.flags.given("n") {
 			runs.Runs, runs.Missed = lastOf(runs.Runs, *n), lastOf(runs.Missed, *n)
 		}
@@ -35,7 +35,7 @@ them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 				summary = lacksRecordsText(runs.RecordsFrom)
 			}
 			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", runs.OnNode)), summary)
-			c.newPollNamer().renameRuns(ctx, c.job, runs.Runs)
+			newPollNamer(c).renameRuns(ctx, c.job, runs.Runs)
 			job, _ := c.client.Job(ctx, c.job) // only for the zone
 			printRuns(c.Env, runs.Runs, zoneFor(&job))
 			printMissed(c.Env, runs.Missed, zoneFor(&job))
@@ -47,22 +47,22 @@ them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 const recentRecords = 50
 
 // fetchRuns returns the newest runs and missed firings of the job, at least n of each if there are so many.
-func (c *command) fetchRuns(ctx context.Context, n int) (api.Runs, error) {
+func fetchRuns(ctx context.Context, c *command, n int) (api.Runs, error) {
 	runs, err := c.scopedClient().Runs(ctx, c.job)
 	needsOlder := n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords
 	switch {
 	case err != nil:
 		return runs, err
 	case needsOlder && runs.OnNode != "":
-		err = c.readRuns(ctx, &runs, api.RunQuery{Node: runs.OnNode}, n)
+		err = readRuns(ctx, c, &runs, api.RunQuery{Node: runs.OnNode}, n)
 	case needsOlder:
-		err = c.addOlder(ctx, &runs, n)
+		err = addOlder(ctx, c, &runs, n)
 	}
-	return runs, cmp.Or(err, c.checkNodeOfNoRecords(ctx, runs.OnNode, len(runs.Runs)+len(runs.Missed)))
+	return runs, cmp.Or(err, checkNodeOfNoRecords(ctx, c, runs.OnNode, len(runs.Runs)+len(runs.Missed)))
 }
 
 // addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
-func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
+func addOlder(ctx context.Context, c *command, recent *api.Runs, n int) error {
 	job, _ := c.client.Job(ctx, c.job) // the next request reports the error
 	q := api.RunQuery{Node: job.Host}
 	if c.nodeOnly && job.Host == "" {
@@ -71,11 +71,11 @@ func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
 			return err
 		}
 	}
-	return c.readRuns(ctx, recent, q, n)
+	return readRuns(ctx, c, recent, q, n)
 }
 
 // readRuns replaces the runs and missed firings of the job with the newest n of each that a query selects.
-func (c *command) readRuns(ctx context.Context, recent *api.Runs, q api.RunQuery, n int) error {
+func readRuns(ctx context.Context, c *command, recent *api.Runs, q api.RunQuery, n int) error {
 	all := api.Runs{Name: recent.Name, OnNode: recent.OnNode}
 	q.Job, q.Limit = c.job, min(n, runsPerPage)
 	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {

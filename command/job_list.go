@@ -17,7 +17,7 @@ node and their next run. With -format=json, prints the response of GET /jobs.
 Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
 	c.addSelection()
-	c.patternFlag("match")
+	patternFlag(c, "match")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -32,21 +32,21 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 		}
 		var removed []api.RemovedRun
 		if c.format != formatJSON {
-			removed = c.removedRuns(ctx, c.selectsRemoved)
+			removed = removedRuns(ctx, c, c.selectsRemoved)
 		}
 		if err := c.checkSelection(ctx, jobs, removed); err != nil {
 			return err
 		}
 		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.selects(j) })
 		if *node != "" {
-			jobs, err = c.mayRunOn(ctx, *node, jobs)
+			jobs, err = mayRunOn(ctx, c, *node, jobs)
 			removed = slices.DeleteFunc(removed, func(r api.RemovedRun) bool { return r.Node != *node })
 		}
 		return c.show(jobs, err, func() {
 			if len(jobs) == 0 && (!c.selection.IsAll() || *node != "") {
 				c.printf("No job matches.\n")
 			} else {
-				printJobs(c.Env, jobs, now, c.asksSingleAgent(ctx))
+				printJobs(c.Env, jobs, now, asksSingleAgent(ctx, c))
 			}
 			printRemovedRuns(c.Env, removed, math.MaxInt)
 		})
@@ -54,8 +54,8 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
 }
 
 // mayRunOn removes the shared jobs that do not select a node.
-func (c *command) mayRunOn(ctx context.Context, node string, jobs []api.Job) ([]api.Job, error) {
-	host, err := c.findHost(ctx, node)
+func mayRunOn(ctx context.Context, c *command, node string, jobs []api.Job) ([]api.Job, error) {
+	host, err := findHost(ctx, c, node)
 	if err != nil || host == nil {
 		return jobs, err
 	}
@@ -64,7 +64,7 @@ func (c *command) mayRunOn(ctx context.Context, node string, jobs []api.Job) ([]
 
 // findHost returns a member of a gossip cluster, and an error if no member has the name. It returns nil if the agent has
 // no list of members.
-func (c *command) findHost(ctx context.Context, node string) (*health.Host, error) {
+func findHost(ctx context.Context, c *command, node string) (*health.Host, error) {
 	cluster, err := c.client.Cluster(ctx)
 	switch {
 	case err != nil:
@@ -83,7 +83,7 @@ func (c *command) findHost(ctx context.Context, node string) (*health.Host, erro
 }
 
 // removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
-func (c *command) removedRuns(ctx context.Context, selects func(api.RemovedRun) bool) []api.RemovedRun {
+func removedRuns(ctx context.Context, c *command, selects func(api.RemovedRun) bool) []api.RemovedRun {
 	runs, err := c.client.RemovedRuns(ctx)
 	if err != nil {
 		c.warnf("cannot list the runs of removed jobs: %v", err)

@@ -55,7 +55,7 @@ the output cannot be asked, 2 invalid usage.`)
 		case hasRun && c.run == "":
 			return usagef("-run needs the ID of a run")
 		case !hasRun: // an ID identifies the run on any host
-			c.node, err = c.chooseNamedNode(ctx, c.node)
+			c.node, err = chooseNamedNode(ctx, c.command, c.node)
 			if err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ the output cannot be asked, 2 invalid usage.`)
 		if c.failed {
 			c.run, err = c.newestFailure(ctx)
 		} else {
-			c.run, err = c.wholeRunID(ctx, c.run)
+			c.run, err = wholeRunID(ctx, c.command, c.run)
 		}
 		if err != nil {
 			return err
@@ -74,7 +74,7 @@ the output cannot be asked, 2 invalid usage.`)
 			err = c.printRun(ctx)
 		}
 		if err == nil {
-			c.noteUncaptured(ctx)
+			noteUncaptured(ctx, c.command)
 		}
 		return err
 	}
@@ -179,7 +179,7 @@ func (c *jobLogs) explainNoRun(ctx context.Context) {
 	case !why.RecordsFrom.IsZero():
 		c.hintf("%s: %s", c.job, lacksRecordsText(why.RecordsFrom))
 	case c.nodeOnly || c.node != "":
-		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
+		c.hintf("%s has not run %s yet", c.job, placeText(c.command, c.node))
 	default:
 		c.hintf("%s has not run yet", c.job)
 	}

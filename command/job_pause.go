@@ -41,7 +41,7 @@ the job, or the wait has failed, 2 invalid usage.`)
 				return err
 			}
 			planned.Until, planned.Note, planned.By = api.At(from.Add(length)), *note, author
-			return c.planPeriod(ctx, planned)
+			return planPeriod(ctx, c, planned)
 		}
 		if err := target.locate(ctx, c); err != nil {
 			return err
@@ -61,33 +61,33 @@ the job, or the wait has failed, 2 invalid usage.`)
 				defer printWarning(c.Env, pause.Warning)
 			}
 			if err := c.show(pause, err, func() {
-				c.printf("Paused %s %s until %s.\n", plain(c.job), c.placeText(target.node), instantText(pause.Until))
-				c.explainPause(ctx, target.node)
+				c.printf("Paused %s %s until %s.\n", plain(c.job), placeText(c, target.node), instantText(pause.Until))
+				explainPause(ctx, c, target.node)
 			}); err != nil {
 				return err
 			}
-			return c.checkNodeCanRun(ctx, target.node)
+			return checkNodeCanRun(ctx, c, target.node)
 		}
 		defer printWarning(c.Env, result.Warning)
 		err = c.show(result, err, func() {
 			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
 			if pattern == "" {
-				c.explainPause(ctx, "")
+				explainPause(ctx, c, "")
 			} else {
-				c.explainPausedSteps(ctx, pattern)
+				explainPausedSteps(ctx, c, pattern)
 			}
 			warnUnreached(c.Env, result.Unreached)
 		})
 		if err == nil {
 			wait.pauses = append(wait.pauses, awaitedPause{name: c.job, pattern: pattern, subject: jobs, until: result.Pause.Until})
 		}
-		return cmp.Or(err, c.checkReach(ctx, pattern, result.Unreached))
+		return cmp.Or(err, checkReach(ctx, c, pattern, result.Unreached))
 	})
 	return wait.after(pause, target, period)
 }
 
 // explainPause says if a job still runs despite its pause, and what a pause does to a step of a chain.
-func (c *command) explainPause(ctx context.Context, node string) {
+func explainPause(ctx context.Context, c *command, node string) {
 	job, err := c.client.AllNodes().Job(ctx, c.job)
 	if job.Health != nil { // the agent may not have heard of that node's pause yet
 		job.Health.RunsOn = slices.DeleteFunc(job.Health.RunsOn, func(runner string) bool { return runner == node })
@@ -105,7 +105,7 @@ func (c *command) explainPause(ctx context.Context, node string) {
 }
 
 // explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
-func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
+func explainPausedSteps(ctx context.Context, c *command, pattern string) {
 	jobs, _ := c.client.QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()}) // they are paused in any case
 	var steps []string
 	for _, j := range jobs {

@@ -15,7 +15,7 @@ import (
 
 // checkReach returns an error if a change for all nodes has reached no node that can run one of its jobs. pattern is "" for
 // the job in the arguments.
-func (c *command) checkReach(ctx context.Context, pattern string, unreached []string) error {
+func checkReach(ctx context.Context, c *command, pattern string, unreached []string) error {
 	if len(unreached) == 0 {
 		return nil
 	}
@@ -64,7 +64,7 @@ func canRunWithout(cluster *api.Cluster, job *api.Job, absent []string) bool {
 
 // checkNodeCanRun returns an error if the only node that has received a change may not run the job in the arguments. node
 // is "" for the connected node.
-func (c *command) checkNodeCanRun(ctx context.Context, node string) error {
+func checkNodeCanRun(ctx context.Context, c *command, node string) error {
 	cluster, _ := c.client.Cluster(ctx) // the node has accepted the change in any case
 	if node == "" {
 		node = cluster.NodeName

@@ -50,9 +50,9 @@ func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
 		return usagef("-node cannot be combined with -cluster, -all, -label or a pattern")
 	case c.job == "":
 	case !t.everywhere:
-		t.node, err = c.chooseNamedNode(ctx, t.node)
+		t.node, err = chooseNamedNode(ctx, c, t.node)
 	default: // the pause covers all jobs of that name, so any host that has one will do
-		if jobs := c.namesakes(ctx, ""); len(jobs) > 0 {
+		if jobs := namesakes(ctx, c, ""); len(jobs) > 0 {
 			c.client = c.client.OnNode(jobs[0].Host)
 		}
 	}
@@ -81,12 +81,12 @@ func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, patte
 			return usagef("specify a job, a pattern, -label or -all")
 		}
 		names := make(map[string]bool)
-		for _, text := range c.targetPatterns() {
-			names[text] = c.namesOneJob(ctx, text)
+		for _, text := range targetPatterns(c) {
+			names[text] = namesOneJob(ctx, c, text)
 			t.hasPatterns = t.hasPatterns || !names[text]
 		}
 		given := *t
-		return c.changeEach(ctx, c.targetPatterns(), func(text string) error {
+		return changeEach(ctx, c, targetPatterns(c), func(text string) error {
 			*t, c.job = given, ""
 			if !names[text] {
 				return change(ctx, text, plain(matchText(targetOf(text, c.labels()))))
@@ -102,14 +102,14 @@ func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, patte
 }
 
 // namesOneJob reports whether a pause is about one job instead of a pattern. The name of a job can contain *.
-func (c *command) namesOneJob(ctx context.Context, text string) bool {
+func namesOneJob(ctx context.Context, c *command, text string) bool {
 	switch {
 	case len(c.selection.Labels) > 0 || !slices.Contains(c.args, text):
 		return false
 	case !jobset.IsPattern(text):
 		return true
 	}
-	return c.isJob(ctx, text)
+	return isJob(ctx, c, text)
 }
 
 // planned returns the planned pause of the selected jobs that begins at a time.

@@ -33,40 +33,40 @@ usage.`)
 			if err != nil {
 				return err
 			}
-			return c.withdrawPeriod(ctx, planned)
+			return withdrawPeriod(ctx, c, planned)
 		}
 		switch err := target.locate(ctx, c); {
 		case err != nil:
 			return err
 		case pattern != "":
-			return c.resumeMatching(ctx, pattern, jobs)
+			return resumeMatching(ctx, c, pattern, jobs)
 		case target.everywhere:
-			return c.resumeEverywhere(ctx)
+			return resumeEverywhere(ctx, c)
 		}
 		if err := c.client.Resume(ctx, c.job); err != nil {
 			return err
 		}
-		c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node))
-		return c.checkNodeCanRun(ctx, target.node)
+		c.printf("Resumed %s %s.\n", jobs, placeText(c, target.node))
+		return checkNodeCanRun(ctx, c, target.node)
 	})
 }
 
 // resumeMatching ends the pause of a pattern. jobs describes the pattern.
-func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) error {
+func resumeMatching(ctx context.Context, c *command, pattern, jobs string) error {
 	result, err := c.client.ResumeLabelled(ctx, pattern, c.labels())
 	if err != nil {
 		return err
 	}
-	err = c.printRemainingPauses(ctx, pattern, jobs, reachText(result.Unreached))
+	err = printRemainingPauses(ctx, c, pattern, jobs, reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
 	printWarning(c.Env, result.Warning)
-	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern, Labels: c.labels()})
-	return cmp.Or(err, c.checkReach(ctx, pattern, result.Unreached))
+	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern, Labels: c.labels()})
+	return cmp.Or(err, checkReach(ctx, c, pattern, result.Unreached))
 }
 
 // resumeEverywhere ends the pauses of a job on all nodes, and names the pauses that remain.
-func (c *command) resumeEverywhere(ctx context.Context) error {
-	before, isKnown := c.pausesOfJob(ctx)
+func resumeEverywhere(ctx context.Context, c *command) error {
+	before, isKnown := pausesOfJob(ctx, c)
 	result, err := c.client.ResumeAll(ctx, c.job)
 	if err != nil {
 		return err
@@ -78,17 +78,17 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 		c.warnf("no pause of %s was found: yacron2 status lists the paused jobs", c.job)
 	}
 	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
-	after, _ := c.pausesOfJob(ctx)
+	after, _ := pausesOfJob(ctx, c)
 	remaining := lists.Map(append(unaware, after...), func(p api.Pause) string { return health.PauseText(&p) })
 	for _, pause := range lists.Distinct(remaining) {
 		c.warnf("%s is still paused %s", c.job, pause)
 	}
-	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job})
-	return c.checkReach(ctx, "", result.Unreached)
+	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job})
+	return checkReach(ctx, c, "", result.Unreached)
 }
 
 // pausesOfJob returns the pauses of all jobs that have the name in the arguments. isKnown is false after an error.
-func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause, isKnown bool) {
+func pausesOfJob(ctx context.Context, c *command) (pauses []api.Pause, isKnown bool) {
 	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
 	for _, job := range jobs {
 		pauses = append(pauses, job.PausedOn...)
@@ -101,7 +101,7 @@ func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause, isKnown 
 }
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
-func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, where string) error {
+func printRemainingPauses(ctx context.Context, c *command, pattern, selected, where string) error {
 	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()})
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)

@@ -111,7 +111,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 	}
 	if !c.several {
-		node, err := c.chooseNode(ctx, c.node)
+		node, err := chooseNode(ctx, c.command, c.node)
 		if err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		c.node = c.owner(ctx)
 	}
 	defer c.noteLaterSteps(ctx)
-	switch err := c.checkParameters(ctx, c.set, at || from); {
+	switch err := checkParameters(ctx, c.command, c.set, at || from); {
 	case err != nil:
 		return err
 	case c.several:
@@ -129,7 +129,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 	case from:
 		return c.backfill(ctx)
 	}
-	firing, err := c.resolveAt(ctx, *c.at, anyFiring)
+	firing, err := resolveAt(ctx, c.command, *c.at, anyFiring)
 	if err != nil {
 		return err
 	}
@@ -155,13 +155,13 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 		return exitCode(c.await(ctx, start))
 	default:
-		c.printStart(start, c.placeText(start.Node))
+		printStart(c.command, start, placeText(c.command, start.Node))
 	}
 	return nil
 }
 
 // printStart says that the job has started, or is waiting to start.
-func (c *command) printStart(start api.Start, where string) {
+func printStart(c *command, start api.Start, where string) {
 	done := "Started"
 	if start.State == api.StartWaiting {
 		done = "Accepted"

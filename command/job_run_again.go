@@ -23,7 +23,7 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 	if err != nil {
 		return err
 	}
-	found, err := c.findInheritances(ctx, &job, c.nodeOfRepeat(ctx, &job), firings, c.set)
+	found, err := findInheritances(ctx, c.command, &job, c.nodeOfRepeat(ctx, &job), firings, c.set)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 	}
 
 	for _, i := range found {
-		c.printInheritance(i)
+		printInheritance(c.command, i)
 	}
 	for _, r := range job.RunningOn { // The API shows the values of a run only after its end.
 		if r.Trigger == "manual" && canInherit(&job, c.set) && slices.ContainsFunc(firings, r.Firing.Equal) {
@@ -40,7 +40,7 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 		}
 	}
 	chain, _ := c.client.Chain(ctx, c.job, time.Time{}) // This agent cannot show the chain of another host's job.
-	return c.printLaterInheritances(ctx, &chain, []string{c.job}, firings)
+	return printLaterInheritances(ctx, c.command, &chain, []string{c.job}, firings)
 }
 
 // nodeOfRepeat returns the node whose earlier runs count for a repeat, or "" if the runs of all nodes count.

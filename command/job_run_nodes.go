@@ -56,7 +56,7 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 		case c.wait:
 			running = append(running, start)
 		default:
-			c.printStart(start, "on "+plain(start.Node))
+			printStart(c.command, start, "on "+plain(start.Node))
 		}
 	}
 	if len(running) > 0 {
@@ -82,7 +82,7 @@ func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, 
 		return to, failf(confinedHint)
 	}
 	to.cluster = &cluster
-	all := hostsOf(c.namesakes(ctx, ""))
+	all := hostsOf(namesakes(ctx, c.command, ""))
 	if len(all) == 0 {
 		var job api.Job
 		job, all, err = c.nodesOfSharedJob(ctx, &cluster)

@@ -11,11 +11,11 @@ import (
 // connected node cannot start jobs on other nodes.
 func (c *jobRun) owner(ctx context.Context) string {
 	cluster, _ := c.client.Cluster(ctx) // the start reports an error
-	return c.ownerIn(ctx, &cluster)
+	return ownerIn(ctx, c.command, &cluster)
 }
 
 // ownerIn is like owner, for a caller that has already asked for the cluster.
-func (c *command) ownerIn(ctx context.Context, cluster *api.Cluster) string {
+func ownerIn(ctx context.Context, c *command, cluster *api.Cluster) string {
 	if !cluster.Enabled || cluster.Lease != nil || cluster.Confined {
 		return ""
 	}

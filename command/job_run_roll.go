@@ -75,7 +75,7 @@ func (c *jobRun) roll(ctx context.Context, to targets) error {
 	ctx, stop := untilStopped(ctx)
 	defer stop()
 	if c.wait {
-		c.noteUncaptured(ctx)
+		noteUncaptured(ctx, c.command)
 	}
 
 	c.printf("Running %s on %s, %d at a time.\n", plain(c.job), count(len(to.nodes), "host"), c.batch)

@@ -14,7 +14,7 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 	if err := c.checkOptions(); err != nil {
 		return err
 	}
-	c.selection = c.selection.PreferNames(func(name string) bool { return c.isJob(ctx, name) })
+	c.selection = c.selection.PreferNames(func(name string) bool { return isJob(ctx, c.command, name) })
 	if c.namesOneJob() {
 		c.job = c.selection.Patterns[0]
 		return c.execute(ctx)

@@ -20,7 +20,7 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	c.noteUncaptured(ctx)
+	noteUncaptured(ctx, c.command)
 	var followers sync.WaitGroup
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)

@@ -8,7 +8,7 @@ import (
 )
 
 // laterPeriods returns the planned periods that have not begun. If the request fails, it prints a warning.
-func (c *command) laterPeriods(ctx context.Context) []api.PlannedPeriod {
+func laterPeriods(ctx context.Context, c *command) []api.PlannedPeriod {
 	periods, err := c.client.PlannedPeriods(ctx)
 	if err != nil {
 		c.warnf("cannot list the planned pauses and silences: %v", err)

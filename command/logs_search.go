@@ -20,7 +20,7 @@ const defaultHits, maxHits = 100, 1000
 func (c *jobLogs) searchFlags() {
 	c.addSelection()
 	c.flags.StringVar(&c.query.Text, "grep", "", "List only the lines that contain this `TEXT`, ignoring case. It is not a regular expression.")
-	c.flags.period(&c.query.From, &c.query.To, c.Now, "List the lines that were printed from this `TIME` on, such as 2h (ago) or yesterday.",
+	periodFilter(c.flags, &c.query.From, &c.query.To, c.Now, "List the lines that were printed from this `TIME` on, such as 2h (ago) or yesterday.",
 		"List the lines that were printed before this `TIME`.")
 	c.flags.IntVar(&c.query.Limit, "n", defaultHits, "List the newest `COUNT` lines: 100 by default, and 1,000 at most.")
 }
@@ -63,7 +63,7 @@ func (c *jobLogs) search(ctx context.Context) error {
 	}
 	switch {
 	case len(result.Found) == 0:
-		c.warnIfNoJobMatches(ctx)
+		warnIfNoJobMatches(ctx, c.command)
 		c.hintf("no lines were found")
 	case result.More && !c.flags.given("n"):
 		c.hintf("these are the newest %d lines; for older ones, raise -n or add -to", q.Limit)

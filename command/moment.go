@@ -47,8 +47,8 @@ func (m *moment) Set(value string) (err error) {
 	return err
 }
 
-// moment adds an option that names a future instant.
-func (f flagSet) moment(name, usage string) *moment {
+// momentFlag adds an option that names a future instant.
+func momentFlag(f flagSet, name, usage string) *moment {
 	m := new(moment)
 	f.Func(name, usage, m.Set)
 	return m

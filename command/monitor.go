@@ -40,18 +40,18 @@ Exit codes: 1 could not connect or reconnect, 2 invalid usage.`)
 		case *retry < 0:
 			return usagef("-retry=%s: must be 0s or longer", *retry)
 		}
-		return c.monitor(ctx, filter, *retry)
+		return monitor(ctx, c, filter, *retry)
 	}
 }
 
 // monitor prints lines, and reconnects until the agent has been unreachable for retry. It does
 // not retry the first connection.
-func (c *command) monitor(ctx context.Context, filter api.MonitorFilter, retry time.Duration) error {
+func monitor(ctx context.Context, c *command, filter api.MonitorFilter, retry time.Duration) error {
 	var deadline time.Time // for reconnecting; zero before the first response
 	for {
 		err := c.client.Monitor(ctx, filter, func(line api.AgentLine) error {
 			filter.After = line.ID
-			return c.printAgentLine(line)
+			return printAgentLine(c, line)
 		})
 		switch lost, ok := errors.AsType[*api.UnreachableError](err); {
 		case !ok && api.StatusOf(err) < http.StatusBadGateway, retry == 0: // a proxy answers for an agent that restarts
@@ -69,7 +69,7 @@ func (c *command) monitor(ctx context.Context, filter api.MonitorFilter, retry t
 }
 
 // printAgentLine prints one line, in the form that the agent's log has.
-func (c *command) printAgentLine(line api.AgentLine) error {
+func printAgentLine(c *command, line api.AgentLine) error {
 	if c.format == formatJSON {
 		return c.json(struct {
 			ID string `json:"id"`

@@ -110,7 +110,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 		}
 		return c.show(firings, nil, func() {
-			c.printOwed(ctx, *name)
+			printOwed(ctx, c, *name)
 			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, lists.Map(firings, func(f firing) []string {
 				return []string{instantText(f.At), localText(f.Local), string(f.Zone), f.Job, string(f.Note)}
 			}), noFirings)
@@ -206,7 +206,7 @@ func earliest(list []firing, n int) []firing {
 // printOwed lists the waiting firings of a job, or of all jobs if job is "". Only an agent knows these firings, so
 // nothing is printed unless an agent's address was given. An unreachable agent causes only a warning, because the
 // upcoming firings can be computed from the files.
-func (c *command) printOwed(ctx context.Context, job string) {
+func printOwed(ctx context.Context, c *command, job string) {
 	if c.address == "" {
 		return
 	}

@@ -34,7 +34,7 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 		}
 		result, err := c.client.Drain(ctx, strings.Join(c.args, ""), *force)
 		if err != nil {
-			return c.drainError(ctx, "drain", err)
+			return drainError(ctx, c, "drain", err)
 		}
 		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + plain(shell.Join(result.Node))
 		if *detach {
@@ -104,12 +104,12 @@ Exit codes: 0 the node is in service, 1 the request failed, 2 invalid usage.`)
 		if err == nil {
 			c.printf("%s is in service.\n", plain(result.Node))
 		}
-		return c.drainError(ctx, "undrain", err)
+		return drainError(ctx, c, "undrain", err)
 	}
 }
 
 // drainError explains why the subcommand drain or undrain was refused.
-func (c *command) drainError(ctx context.Context, subcommand string, err error) error {
+func drainError(ctx context.Context, c *command, subcommand string, err error) error {
 	if api.CodeOf(err) == api.CodeAskVoter {
 		cluster, _ := c.client.Cluster(ctx) // only for the name in the hint
 		node := cmp.Or(strings.Join(c.args, ""), cluster.NodeName, "NODE")

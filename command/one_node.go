@@ -9,7 +9,7 @@ import (
 // This file implements the -node option of "why" and "job history" for shared jobs.
 
 // noteIgnoredNode says so if -node has no effect, because the nodes share the firings of the job in the arguments.
-func (c *command) noteIgnoredNode(ctx context.Context) {
+func noteIgnoredNode(ctx context.Context, c *command) {
 	node := c.flags.Lookup("node").Value.String()
 	if node == "" {
 		return
@@ -22,10 +22,10 @@ func (c *command) noteIgnoredNode(ctx context.Context) {
 }
 
 // checkNodeOfNoRecords returns an error if a node without any records is no member, and is thus probably misspelled.
-func (c *command) checkNodeOfNoRecords(ctx context.Context, node string, records int) error {
+func checkNodeOfNoRecords(ctx context.Context, c *command, node string, records int) error {
 	if node == "" || records > 0 {
 		return nil
 	}
-	_, err := c.findHost(ctx, node)
+	_, err := findHost(ctx, c, node)
 	return err
 }

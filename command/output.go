@@ -8,7 +8,7 @@ import (
 )
 
 // noteUncaptured says so if the standard output of the job is not captured.
-func (c *command) noteUncaptured(ctx context.Context) {
+func noteUncaptured(ctx context.Context, c *command) {
 	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout && !job.KeepStdout {
 		c.hintf("the standard output of %s is not stored, because captureStdout or history.keepStdout is false: "+
 			"look for it in the output of the agent, such as journalctl -t yacron2", c.job)

@@ -13,7 +13,7 @@ import (
 
 // checkParameters refuses values that the agent would ignore, because the job has no parameters. If the start is
 // part of a round, it warns about the runs of that round that do not get the values.
-func (c *command) checkParameters(ctx context.Context, set map[string]string, inRound bool) error {
+func checkParameters(ctx context.Context, c *command, set map[string]string, inRound bool) error {
 	if len(set) == 0 {
 		return nil
 	}
@@ -44,12 +44,12 @@ func (c *command) checkParameters(ctx context.Context, set map[string]string, in
 	if len(chain.Steps) > 1 && len(unretried) > 0 {
 		c.warnf("-set applies to one attempt of %s: a failure is not retried", strings.Join(unretried, ", "))
 	}
-	c.warnOfDefaults(&chain, started, set)
+	warnOfDefaults(c, &chain, started, set)
 	return nil
 }
 
 // warnOfDefaults names the later steps that have a parameter in set, but do not receive its value.
-func (c *command) warnOfDefaults(chain *api.Chain, started []string, set map[string]string) {
+func warnOfDefaults(c *command, chain *api.Chain, started []string, set map[string]string) {
 	runs := slices.Clone(started)
 	for _, s := range chain.Steps {
 		if !slices.ContainsFunc(s.After, func(name string) bool { return slices.Contains(runs, name) }) {
@@ -77,7 +77,7 @@ func declared(parameters []api.Parameter, set map[string]string) map[string]stri
 
 // valuesForRepeat divides the values of -set among the jobs to repeat. It checks that no value is left over and that none
 // is lacking, so that a mistake repeats none of the jobs. It adds and prints the values of the earlier start.
-func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
+func valuesForRepeat(ctx context.Context, c *command, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
 	byJob, unused := make(map[string]map[string]string), maps.Clone(set)
 	var inherited []inheritance
 	var lacking error
@@ -113,7 +113,7 @@ func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map
 		return nil, lacking
 	}
 	for _, i := range inherited {
-		c.printInheritance(i)
+		printInheritance(c, i)
 	}
 	return byJob, nil
 }

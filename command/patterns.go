@@ -8,7 +8,7 @@ import (
 )
 
 // targetPatterns returns a pattern for each pause or silence that the selection stands for.
-func (c *command) targetPatterns() []string {
+func targetPatterns(c *command) []string {
 	if len(c.selection.Patterns) == 0 && len(c.selection.Labels) > 0 {
 		return []string{"*"}
 	}
@@ -17,9 +17,9 @@ func (c *command) targetPatterns() []string {
 
 // changeEach calls change for each pattern, and continues after a failure. If there are several, it first checks all names,
 // so that a misspelled name changes nothing. With -format=json, it prints the results of several patterns as one list.
-func (c *command) changeEach(ctx context.Context, patterns []string, change func(pattern string) error) error {
+func changeEach(ctx context.Context, c *command, patterns []string, change func(pattern string) error) error {
 	if len(patterns) > 1 {
-		if err := c.checkNames(ctx, patterns); err != nil {
+		if err := checkNames(ctx, c, patterns); err != nil {
 			return err
 		}
 	}

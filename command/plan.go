@@ -49,14 +49,14 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		sources := sourcesFor(&current)
 		sources.Alerts = &alerts
 		if current.Apply {
-			jobs, err = c.defineApplied(ctx, &current, sources)
+			jobs, err = defineApplied(ctx, c, &current, sources)
 		} else {
-			jobs, err = c.define(sources)
+			jobs, err = defineJobs(c, sources)
 		}
 		if err != nil {
 			return err
 		}
-		p, err := c.plan(ctx, &current, jobs, alerts)
+		p, err := makePlan(ctx, c, &current, jobs, alerts)
 		if err = c.show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && !p.isEmpty() {
 			return exitCode(exitNo)
 		}
@@ -77,8 +77,8 @@ func sourcesFor(current *api.Definitions) config.Sources {
 	return config.Sources{Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate}
 }
 
-// define reads the jobs in the command's arguments, as an agent would from its own configuration.
-func (c *command) define(sources config.Sources) ([]config.Definition, error) {
+// defineJobs reads the jobs in the command's arguments, as an agent would from its own configuration.
+func defineJobs(c *command, sources config.Sources) ([]config.Definition, error) {
 	var s source
 	if err := s.resolve(c); err != nil {
 		return nil, err
@@ -89,8 +89,8 @@ func (c *command) define(sources config.Sources) ([]config.Definition, error) {
 }
 
 // defineApplied is define for an agent with an apply section.
-func (c *command) defineApplied(ctx context.Context, current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
-	files, jobs, _, err := c.pack(sources)
+func defineApplied(ctx context.Context, c *command, current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
+	files, jobs, _, err := pack(c, sources)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (c *command) defineApplied(ctx context.Context, current *api.Definitions, s
 }
 
 // pack reads the directories that are the command's arguments, as a version to apply.
-func (c *command) pack(sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
+func pack(c *command, sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
 	for _, path := range c.args {
 		if info, err := os.Stat(path); err == nil && !info.IsDir() {
 			return nil, nil, nil, usagef("%s must be a directory, because the agent has an apply section", path)
@@ -197,8 +197,8 @@ type keyChange struct {
 	Lines []string `json:"lines,omitempty"`
 }
 
-// plan compares jobs with those of the agent, and warns about what the result leaves out.
-func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []config.Definition, alerts config.AlertSections) (plan, error) {
+// makePlan compares jobs with those of the agent, and warns about what the result leaves out.
+func makePlan(ctx context.Context, c *command, current *api.Definitions, jobs []config.Definition, alerts config.AlertSections) (plan, error) {
 	own := make(map[string]bool, len(current.HostJobs))
 	for _, name := range current.HostJobs {
 		own[name] = true
@@ -216,13 +216,13 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
-	c.addFileDifferences(ctx, &p, jobs)
-	c.planAlerts(&p, current, jobs, alerts)
+	addFileDifferences(ctx, c, &p, jobs)
+	planAlerts(c, &p, current, jobs, alerts)
 	if p.Uncompared > 0 {
 		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
 	}
 	warnOfEndedSchedules(c.Env, p, jobs, current.Now.Time)
-	c.addEnds(ctx, &p, current, jobs)
+	addEnds(ctx, c, &p, current, jobs)
 	others, _ := c.client.Differences(ctx) // only for the warning
 	for _, d := range others {
 		c.warnf("this plan is for node %s, and node %s has different jobs: yacron2 members lists the differences", current.Node, d.Node)

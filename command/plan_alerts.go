@@ -37,7 +37,7 @@ type routeMove struct {
 
 // planAlerts adds the changes of alerts to a plan, and warns of routes that would receive nothing. written are the
 // sections in the planned files.
-func (c *command) planAlerts(p *plan, current *api.Definitions, jobs []config.Definition, written config.AlertSections) {
+func planAlerts(c *command, p *plan, current *api.Definitions, jobs []config.Definition, written config.AlertSections) {
 	if current.Alerts == nil {
 		return
 	}

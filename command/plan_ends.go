@@ -23,7 +23,7 @@ type jobMarks struct {
 }
 
 // addEnds asks the agent about the jobs that a plan removes or relabels. It records what ends with them, and warns of their runs.
-func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions, next []config.Definition) {
+func addEnds(ctx context.Context, c *command, p *plan, current *api.Definitions, next []config.Definition) {
 	vanishing := vanishingJobs(p, current, next)
 	if len(vanishing) == 0 {
 		return
@@ -38,7 +38,7 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		c.warnf("the plan does not list the silences that it ends: %v", err)
 	}
 
-	planned := c.laterPeriods(ctx)
+	planned := laterPeriods(ctx, c)
 	nextJobs := make(map[string]*jobspec.Job, len(next))
 	for _, d := range next {
 		nextJobs[d.Job.Name] = d.Job

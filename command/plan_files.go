@@ -14,7 +14,7 @@ import (
 
 // addFileDifferences adds the changed lines of the jobs' files to a plan. If several jobs have a file, only the first
 // job gets the lines.
-func (c *command) addFileDifferences(ctx context.Context, p *plan, jobs []config.Definition) {
+func addFileDifferences(ctx context.Context, c *command, p *plan, jobs []config.Definition) {
 	next := make(map[string]config.Definition, len(jobs))
 	for _, d := range jobs {
 		next[d.Job.Name] = d

@@ -26,14 +26,14 @@ func periodFlags(flags flagSet, kind string, longest time.Duration) *periodOptio
 	o := &periodOptions{longest: longest}
 	flags.lifetime(&o.length, longest, "for",
 		"`DURATION` of the "+kind+", such as 45m, 8h or 7d, an hour by default, "+timetext.FormatDuration(longest)+" at most.")
-	o.from = flags.moment("from", "Begin the "+kind+" at this `TIME`, such as 2026-03-28T22:00:00Z, up to 90 days ahead. A time without a zone is in UTC, and 22:00 means the next such time.")
-	o.until = flags.moment("until", "End the "+kind+" at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for. 09:00 means the next such time in UTC after the start.")
+	o.from = momentFlag(flags, "from", "Begin the "+kind+" at this `TIME`, such as 2026-03-28T22:00:00Z, up to 90 days ahead. A time without a zone is in UTC, and 22:00 means the next such time.")
+	o.until = momentFlag(flags, "until", "End the "+kind+" at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for. 09:00 means the next such time in UTC after the start.")
 	return o
 }
 
 // withdrawFlag adds -from to a command that ends a pause or a silence.
 func withdrawFlag(flags flagSet, kind string) *moment {
-	return flags.moment("from", "Withdraw the planned "+kind+" that begins at this `TIME`. Without this option, later periods are not affected.")
+	return momentFlag(flags, "from", "Withdraw the planned "+kind+" that begins at this `TIME`. Without this option, later periods are not affected.")
 }
 
 func (o *periodOptions) isPlanned() bool { return o.from.isGiven }
@@ -68,10 +68,10 @@ func (o *periodOptions) end(from time.Time, length time.Duration) (seconds *floa
 }
 
 // planPeriod plans a period, and says when it applies and how to withdraw it.
-func (c *command) planPeriod(ctx context.Context, period api.PlannedPeriod) error {
+func planPeriod(ctx context.Context, c *command, period api.PlannedPeriod) error {
 	result, err := c.client.PlanPeriod(ctx, period)
 	if err != nil {
-		return c.explainPlanningError(ctx, err, &period)
+		return explainPlanningError(ctx, c, err, &period)
 	}
 	err = c.show(result, nil, func() {
 		p := cmp.Or(result.Period, &period)
@@ -81,7 +81,7 @@ func (c *command) planPeriod(ctx context.Context, period api.PlannedPeriod) erro
 		}
 		c.printf("To withdraw it: %s\n", plain(withdrawLine(p)))
 	})
-	return cmp.Or(err, c.checkPlanning(ctx, &period, result))
+	return cmp.Or(err, checkPlanning(ctx, c, &period, result))
 }
 
 // localPeriodText returns the times of a period in a zone, or "" if they are the same as in UTC.
@@ -94,7 +94,7 @@ func localPeriodText(p *api.PlannedPeriod, zone *time.Location) string {
 }
 
 // explainPlanningError explains an unknown job or node, and invalid options.
-func (c *command) explainPlanningError(ctx context.Context, err error, period *api.PlannedPeriod) error {
+func explainPlanningError(ctx context.Context, c *command, err error, period *api.PlannedPeriod) error {
 	refusal, ok := errors.AsType[*api.Error](err)
 	if !ok || refusal.StatusCode != http.StatusNotFound {
 		return queryError(err)
@@ -106,11 +106,11 @@ func (c *command) explainPlanningError(ctx context.Context, err error, period *a
 }
 
 // withdrawPeriod withdraws a planned period. If there is no such period, the error suggests the existing ones.
-func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) error {
+func withdrawPeriod(ctx context.Context, c *command, period api.PlannedPeriod) error {
 	result, err := c.client.WithdrawPeriod(ctx, period)
 	if err == nil {
 		c.printf("Withdrew the %s from %s.\n", plain(periodSubject(&period)), instantText(period.From))
-		return c.checkPlanning(ctx, &period, result)
+		return checkPlanning(ctx, c, &period, result)
 	}
 	if api.StatusOf(err) != http.StatusNotFound {
 		return queryError(err)
@@ -128,18 +128,18 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 }
 
 // checkPlanning prints the warnings about the change of a period. For a pause, it returns the result of checkReach.
-func (c *command) checkPlanning(ctx context.Context, period *api.PlannedPeriod, result api.PlannedResult) error {
+func checkPlanning(ctx context.Context, c *command, period *api.PlannedPeriod, result api.PlannedResult) error {
 	printWarning(c.Env, result.Warning)
 	warnUnreached(c.Env, result.Unreached)
 	if period.Kind != api.PlannedPause {
 		return nil
 	}
-	return c.checkReach(ctx, period.Match, result.Unreached)
+	return checkReach(ctx, c, period.Match, result.Unreached)
 }
 
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
-func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod) {
-	for _, p := range c.laterPeriods(ctx) {
+func noteLaterPeriods(ctx context.Context, c *command, ended api.PlannedPeriod) {
+	for _, p := range laterPeriods(ctx, c) {
 		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Labels == ended.Labels && p.Node == ended.Node {
 			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
 		}

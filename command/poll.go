@@ -30,7 +30,7 @@ type pollNamer struct {
 	jobs   map[string][]api.Job // by name; several hosts can have a job with the same name
 }
 
-func (c *command) newPollNamer() pollNamer {
+func newPollNamer(c *command) pollNamer {
 	return pollNamer{client: c.client.AllNodes(), jobs: make(map[string][]api.Job)}
 }
 

@@ -22,7 +22,7 @@ Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
 usage.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		status, err := c.reload(ctx)
+		status, err := reload(ctx, c)
 		failed := status.State != api.ConfigLoaded
 		return cmp.Or(c.show(status, err, func() {
 			writeProblems(c.Env, config.Warning, status.Warnings)
@@ -38,7 +38,7 @@ usage.`)
 
 // reload asks the agent to reload. The agent also watches its files, so an edit that adds the first token can close the
 // API after this command has looked for the owner token. A second attempt then finds that token.
-func (c *command) reload(ctx context.Context) (api.ConfigStatus, error) {
+func reload(ctx context.Context, c *command) (api.ConfigStatus, error) {
 	status, err := c.client.Reload(ctx)
 	response, answered := errors.AsType[*api.Error](err)
 	refused := answered && response.StatusCode == http.StatusUnauthorized

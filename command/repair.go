@@ -50,8 +50,8 @@ Exit codes:
   130  interrupted; the runs that have started continue`)
 	r := &repairing{command: c}
 	c.addSelection()
-	from := c.pastBound("from", "Repair the firings from this `TIME` or date on. 3d means three days ago."+dateHelp)
-	to := c.pastBound("to", "The `TIME` or date of the last firing to repair. Now by default.")
+	from := pastBound(c, "from", "Repair the firings from this `TIME` or date on. 3d means three days ago."+dateHelp)
+	to := pastBound(c, "to", "The `TIME` or date of the last firing to repair. Now by default.")
 	c.flags.StringVar(&r.query.Node, "node", "", "Repair only the EveryNode and Local jobs of this `NODE`.")
 	c.flags.BoolVar(&r.query.Lost, "lost", false, "Also repeat work that may have been done, such as lost runs. Check that first.")
 	c.flags.BoolVar(&r.query.Paused, "paused", false, "Also run the firings that a pause has skipped. Without -from, that is each job's last pause.")
@@ -80,7 +80,7 @@ Exit codes:
 }
 
 // pastBound adds an option for a bound that also accepts the forms of timetext.ParseTime, such as 3d.
-func (c *command) pastBound(name, usage string) *timetext.Bound {
+func pastBound(c *command, name, usage string) *timetext.Bound {
 	b := new(timetext.Bound)
 	c.flags.Func(name, usage, func(value string) (err error) {
 		b.Time, err = timetext.ParseTime(value, c.Now().UTC())

@@ -24,7 +24,7 @@ receivers, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Send the test from this `NODE` only.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		answers, err := c.testReports(ctx, *node)
+		answers, err := testReports(ctx, c, *node)
 		if err := c.show(answers, err, func() { printReports(c.Env, answers) }); err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ receivers, 2 invalid usage.`)
 	}
 }
 
-func (c *command) testReports(ctx context.Context, node string) ([]api.ReportAnswer, error) {
+func testReports(ctx context.Context, c *command, node string) ([]api.ReportAnswer, error) {
 	if c.job == "" {
 		return c.client.TestOnProblem(ctx, node)
 	}

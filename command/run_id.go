@@ -11,11 +11,11 @@ import (
 
 // wholeRunID expands a short ID of a run of the job in the arguments. It returns any other text unchanged, and also a short
 // ID that matches no run, so that the next request reports it.
-func (c *command) wholeRunID(ctx context.Context, id string) (string, error) {
+func wholeRunID(ctx context.Context, c *command, id string) (string, error) {
 	if len(id) != shortIDLength {
 		return id, nil
 	}
-	matches, err := c.runIDsEndingIn(ctx, id)
+	matches, err := runIDsEndingIn(ctx, c, id)
 	switch {
 	case err != nil:
 		return "", err
@@ -29,7 +29,7 @@ func (c *command) wholeRunID(ctx context.Context, id string) (string, error) {
 
 // runIDsEndingIn searches all runs of the job. It begins with the runs in progress, so that it also finds a run that ends
 // meanwhile.
-func (c *command) runIDsEndingIn(ctx context.Context, suffix string) (matches []string, err error) {
+func runIDsEndingIn(ctx context.Context, c *command, suffix string) (matches []string, err error) {
 	consider := func(id string) {
 		if strings.HasSuffix(id, suffix) {
 			matches = append(matches, id)

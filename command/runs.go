@@ -44,13 +44,13 @@ are in the time zone of this machine. For example:
   yacron2 runs -summary -from=22:00 -to=06:00`)
 	var q api.RunQuery
 	c.addSelection()
-	c.patternFlag("job")
+	patternFlag(c, "job")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
 	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
-	c.flags.period(&q.From, &q.To, c.Now, "Only records from this `TIME` on.",
+	periodFilter(c.flags, &q.From, &q.To, c.Now, "Only records from this `TIME` on.",
 		"Only records before this `TIME`.")
-	c.runningAtFlag(&q)
+	runningAtFlag(c, &q)
 	failed := c.flags.Bool("failed", false, "Only what has failed, was lost or was missed.")
 	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. 0 lists all.")
@@ -69,14 +69,14 @@ are in the time zone of this machine. For example:
 		}
 		q.Selection = c.apiSelection()
 		if *summary {
-			return c.printRunSummary(ctx, q, *n)
+			return printRunSummary(ctx, c, q, *n)
 		}
 		isUnbounded := !c.flags.given("n") && q.From.IsZero() && q.To.IsZero()
 		if !isUnbounded || c.format != formatTable || !c.Terminal(c.Stdout) {
-			_, err := c.printRuns(ctx, q, cmp.Or(*n, math.MaxInt))
+			_, err := printRunPages(ctx, c, q, cmp.Or(*n, math.MaxInt))
 			return err
 		}
-		hasMore, err := c.printRuns(ctx, q, rowsOnTerminal)
+		hasMore, err := printRunPages(ctx, c, q, rowsOnTerminal)
 		if hasMore {
 			c.hintf("these are the newest %d rows; for more, add a period such as -from=7d, or -n=0 for all", rowsOnTerminal)
 		}
@@ -84,13 +84,13 @@ are in the time zone of this machine. For example:
 	}
 }
 
-// printRuns prints up to limit records of a query, and reports whether there are more.
-func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (hasMore bool, err error) {
+// printRunPages prints up to limit records of a query, and reports whether there are more.
+func printRunPages(ctx context.Context, c *command, q api.RunQuery, limit int) (hasMore bool, err error) {
 	q.Limit, q.FoldPolls = min(limit, runsPerPage), c.format == formatTable
 	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.format, layout: newRunsTable(c.style())}
-	polls := c.newPollNamer()
+	polls := newPollNamer(c)
 	var page api.RunPage
-	for page, err = range c.runPages(ctx, q) {
+	for page, err = range runPages(ctx, c, q) {
 		if err != nil {
 			return false, queryError(err)
 		}
@@ -108,7 +108,7 @@ func (c *command) printRuns(ctx context.Context, q api.RunQuery, limit int) (has
 		}
 	}
 	if out.count == 0 {
-		c.warnIfNoJobMatches(ctx)
+		warnIfNoJobMatches(ctx, c)
 	}
 	noteCoverage(c.Env, page, hasMore, cmp.Or(q.From, q.EndedFrom), q.To)
 	return hasMore, nil

@@ -17,7 +17,7 @@ import (
 // This file has the option -at of runs.
 
 // runningAtFlag adds the option. Tables show whole seconds, so the option stands for the whole second that it names.
-func (c *command) runningAtFlag(q *api.RunQuery) {
+func runningAtFlag(c *command, q *api.RunQuery) {
 	c.flags.Func("at", "Only the runs that were in progress at this `TIME`, including those that have not ended yet.", func(value string) error {
 		at, err := timetext.ParseTime(value, c.Now().UTC())
 		switch {
@@ -35,16 +35,16 @@ func (c *command) runningAtFlag(q *api.RunQuery) {
 }
 
 // runPages yields the pages of a query. With -at, there is only one page.
-func (c *command) runPages(ctx context.Context, q api.RunQuery) iter.Seq2[api.RunPage, error] {
+func runPages(ctx context.Context, c *command, q api.RunQuery) iter.Seq2[api.RunPage, error] {
 	if q.EndedFrom.IsZero() {
 		return c.client.RunPages(ctx, q)
 	}
-	return func(yield func(api.RunPage, error) bool) { yield(c.runsAt(ctx, q)) }
+	return func(yield func(api.RunPage, error) bool) { yield(runsAt(ctx, c, q)) }
 }
 
 // runsAt returns the runs for -at. It asks for the runs in progress first, so that it also finds a run that ends meanwhile.
-func (c *command) runsAt(ctx context.Context, q api.RunQuery) (all api.RunPage, err error) {
-	records, err := c.runsInProgress(ctx, q)
+func runsAt(ctx context.Context, c *command, q api.RunQuery) (all api.RunPage, err error) {
+	records, err := runsInProgress(ctx, c, q)
 	if err != nil {
 		return all, err
 	}
@@ -67,7 +67,7 @@ func (c *command) runsAt(ctx context.Context, q api.RunQuery) (all api.RunPage, 
 }
 
 // runsInProgress returns the runs that a query selects and that have not ended, by their IDs.
-func (c *command) runsInProgress(ctx context.Context, q api.RunQuery) (map[string]api.RunRecord, error) {
+func runsInProgress(ctx context.Context, c *command, q api.RunQuery) (map[string]api.RunRecord, error) {
 	records := map[string]api.RunRecord{}
 	if len(q.Status) > 0 { // Their outcome is not known yet.
 		return records, nil

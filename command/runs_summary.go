@@ -11,7 +11,7 @@ import (
 )
 
 // printRunSummary prints one row for each job of a query, the slowest first. limit is 0 for all jobs.
-func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int) error {
+func printRunSummary(ctx context.Context, c *command, q api.RunQuery, limit int) error {
 	answer, err := c.client.RunTotals(ctx, q, api.TotalsByJob)
 	if err != nil {
 		return queryError(err)
@@ -30,7 +30,7 @@ func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int
 		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, lists.Map(totals, totalCells), "no runs")
 	}
 	if len(totals) == 0 {
-		c.warnIfNoJobMatches(ctx)
+		warnIfNoJobMatches(ctx, c)
 	}
 	if len(answer.Omitted) > 0 {
 		c.hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", plain(namesText(answer.Omitted, listedItems)))

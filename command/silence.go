@@ -34,14 +34,14 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 	note := c.flags.String("note", "", "`TEXT` that explains the silence, shown by status.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the silence, $USER by default.")
 	c.formatFlag()
-	return c.forEachSilence(node, func(ctx context.Context, s api.Silence) error {
+	return forEachSilence(c, node, func(ctx context.Context, s api.Silence) error {
 		from, length, err := period.resolve(c.Now())
 		if err != nil {
 			return err
 		}
 		author := cmp.Or(*by, c.Getenv("USER"))
 		if period.isPlanned() {
-			return c.planPeriod(ctx, api.PlannedPeriod{
+			return planPeriod(ctx, c, api.PlannedPeriod{
 				Kind: api.PlannedSilence, Match: s.Match, Labels: s.Labels, Node: s.Node,
 				From: api.At(from), Until: api.At(from.Add(length)), Note: *note, By: author,
 			})
@@ -52,7 +52,7 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 		if err != nil {
 			return silenceError(err)
 		}
-		defer c.warnOfSilence(result)
+		defer warnOfSilence(c, result)
 		return c.show(result, nil, func() {
 			c.printf("Silenced %s until %s.\n", plain(silenceSubject(s)), instantText(result.Silence.Until))
 			c.printf("To end the silence early: %s\n", plain(unsilenceLine(*result.Silence)))
@@ -73,28 +73,28 @@ Exit codes: 0 ended, 1 the request failed or there is no such silence,
 2 invalid usage.`)
 	node := c.flags.String("node", "", "The `NODE` of the silence.")
 	from := withdrawFlag(c.flags, api.PlannedSilence)
-	return c.forEachSilence(node, func(ctx context.Context, s api.Silence) error {
+	return forEachSilence(c, node, func(ctx context.Context, s api.Silence) error {
 		planned := api.PlannedPeriod{Kind: api.PlannedSilence, Match: s.Match, Labels: s.Labels, Node: s.Node, From: api.At(from.resolve(c.Now()))}
 		if from.isGiven {
-			return c.withdrawPeriod(ctx, planned)
+			return withdrawPeriod(ctx, c, planned)
 		}
 		result, err := c.client.EndSilence(ctx, api.UnsilenceRequest{Match: s.Match, Labels: s.Labels, Node: s.Node})
 		if api.StatusOf(err) == http.StatusNotFound {
-			return c.noSuchSilence(ctx, s)
+			return noSuchSilence(ctx, c, s)
 		}
 		if err != nil {
 			return silenceError(err)
 		}
 		c.printf("Ended the silence of %s.\n", plain(silenceSubject(s)))
-		c.warnOfSilence(result)
-		c.noteLaterPeriods(ctx, planned)
+		warnOfSilence(c, result)
+		noteLaterPeriods(ctx, c, planned)
 		return nil
 	})
 }
 
 // forEachSilence adds -label, and returns an action that calls change for each silence that the command line names. The
 // action rejects an empty node, so that an unset shell variable cannot widen a silence.
-func (c *command) forEachSilence(node *string, change func(context.Context, api.Silence) error) action {
+func forEachSilence(c *command, node *string, change func(context.Context, api.Silence) error) action {
 	c.addSelection()
 	return func(ctx context.Context) error {
 		switch {
@@ -105,7 +105,7 @@ func (c *command) forEachSilence(node *string, change func(context.Context, api.
 		case c.selection.IsAll():
 			return change(ctx, api.Silence{Node: *node})
 		}
-		return c.changeEach(ctx, c.targetPatterns(), func(pattern string) error {
+		return changeEach(ctx, c, targetPatterns(c), func(pattern string) error {
 			return change(ctx, api.Silence{Match: pattern, Labels: c.labels(), Node: *node})
 		})
 	}
@@ -120,7 +120,7 @@ func silenceError(err error) error {
 }
 
 // noSuchSilence returns an error that suggests the commands for the existing silences.
-func (c *command) noSuchSilence(ctx context.Context, named api.Silence) error {
+func noSuchSilence(ctx context.Context, c *command, named api.Silence) error {
 	silences, err := c.client.Silences(ctx)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (c *command) noSuchSilence(ctx context.Context, named api.Silence) error {
 	for _, s := range silences[:min(len(silences), listedItems)] {
 		f = f.withHint("to end a different silence: %s", unsilenceLine(s))
 	}
-	for _, p := range c.laterPeriods(ctx) {
+	for _, p := range laterPeriods(ctx, c) {
 		if p.Kind == api.PlannedSilence && len(f.hints) < listedItems {
 			f = f.withHint("to withdraw a planned silence: %s", withdrawLine(&p))
 		}
@@ -137,7 +137,7 @@ func (c *command) noSuchSilence(ctx context.Context, named api.Silence) error {
 	return f
 }
 
-func (c *command) warnOfSilence(result api.SilenceResult) {
+func warnOfSilence(c *command, result api.SilenceResult) {
 	if result.Warning != "" {
 		c.warnf("%s", result.Warning)
 	}

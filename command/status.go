@@ -35,17 +35,17 @@ in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
-		s, err := c.fetchStatus(ctx)
+		s, err := fetchStatus(ctx, c)
 		if err != nil {
-			return c.statusUnavailable(err)
+			return statusUnavailable(c, err)
 		}
 		if err := c.checkSelection(ctx, s.selected, s.RemovedRuns); err != nil {
-			return c.statusUnavailable(err)
+			return statusUnavailable(c, err)
 		}
 		if !c.selection.IsAll() && len(s.selected)+len(s.RemovedRuns) == 0 { // A check of jobs that are gone must not pass.
-			return c.statusUnavailable(failf("there is no job to check").withHint("yacron2 jobs shows all jobs"))
+			return statusUnavailable(c, failf("there is no job to check").withHint("yacron2 jobs shows all jobs"))
 		}
-		if err := c.show(s.forJSON(), nil, func() { c.printStatus(s) }); err != nil {
+		if err := c.show(s.forJSON(), nil, func() { printStatus(c, s) }); err != nil {
 			return err
 		}
 		return s.exitCode()
@@ -54,7 +54,7 @@ in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 
 // statusUnavailable reports a failed query of the agent as trouble. With -format=json, it also prints the failure as
 // JSON for monitoring systems.
-func (c *command) statusUnavailable(err error) error {
+func statusUnavailable(c *command, err error) error {
 	f := c.explain(err)
 	f.code = exitTrouble
 	if c.format == formatJSON {

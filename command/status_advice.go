@@ -12,7 +12,7 @@ import (
 const listedRepairs = 3
 
 // printRepairs prints the commands for the first jobs of each list, each command once.
-func (c *command) printRepairs(s *overall) {
+func printRepairs(c *command, s *overall) {
 	var lines []string
 	listHosts := ""
 	if problems := s.problems(); len(problems) > 0 {
@@ -21,7 +21,7 @@ func (c *command) printRepairs(s *overall) {
 	repairable := slices.DeleteFunc(s.problems(), func(n statusItem) bool { return !n.advisesRepair })
 	repairsAll := len(repairable) > listedRepairs
 	if repairsAll {
-		lines = append(lines, "Once the causes are fixed: "+c.repairAllCommand())
+		lines = append(lines, "Once the causes are fixed: "+repairAllCommand(c))
 	}
 	for _, list := range s.lists() {
 		limit := len(lines) + listedItems
@@ -45,7 +45,7 @@ func (c *command) printRepairs(s *overall) {
 }
 
 // repairAllCommand returns the command that repairs all open problems of the selected jobs.
-func (c *command) repairAllCommand() string {
+func repairAllCommand(c *command) string {
 	var options []string
 	for _, label := range c.selecting.labels {
 		options = append(options, "-label", label)

@@ -11,7 +11,7 @@ import (
 // foldFrom is the number of members above which status advises onProblem.fold.
 const foldFrom = 10
 
-func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
+func fetchStatus(ctx context.Context, c *command) (*overall, error) {
 	e, client := c.Env, c.client
 	cluster, err := client.Cluster(ctx)
 	if err != nil {
@@ -36,7 +36,7 @@ func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
 	if s.RemovedRuns, err = client.RemovedRuns(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.narrowStatus(ctx, s, &jobs); err != nil {
+	if err := narrowStatus(ctx, c, s, &jobs); err != nil {
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())

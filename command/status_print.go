@@ -38,7 +38,7 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
-func (c *command) printStatus(s *overall) {
+func printStatus(c *command, s *overall) {
 	c.printf("%s\n\n", c.style().paint(headlineColours[s.State], s.headline()))
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
 	printJobEntries(c.Env, s.jobEntries())
@@ -47,7 +47,7 @@ func (c *command) printStatus(s *overall) {
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, lists.Map(s.Silences, silenceRow))
 	printPeriods(c.Env, s.Planned)
-	c.printRepairs(s)
+	printRepairs(c, s)
 }
 
 var headlineColours = map[string]colour{stateOK: green, stateJobs: red, stateTrouble: red}

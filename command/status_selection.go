@@ -8,7 +8,7 @@ import (
 )
 
 // narrowStatus removes what concerns only other jobs than the selected ones.
-func (c *command) narrowStatus(ctx context.Context, s *overall, overview *api.Overview) error {
+func narrowStatus(ctx context.Context, c *command, s *overall, overview *api.Overview) error {
 	if c.selection.IsAll() {
 		return nil
 	}

@@ -46,7 +46,7 @@ func TestPeriodIncludesTheDateOfItsEnd(t *testing.T) {
 	} {
 		var from, to time.Time
 		flags := flagSet{FlagSet: flag.NewFlagSet("runs", flag.ContinueOnError)}
-		flags.period(&from, &to, time.Now, "", "")
+		periodFilter(flags, &from, &to, time.Now, "", "")
 		require.NoError(t, flags.Parse(strings.Fields(args)))
 		assert.Equal(t, want, to.Format(time.RFC3339), "end for %s", args)
 	}

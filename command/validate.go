@@ -50,11 +50,11 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 		case source.AsBundle && c.flags.given("as"):
 			err = usagef("-bundle cannot be combined with -as")
 		case c.flags.given("as"):
-			result, err = c.validateAs(source, *as, *listen)
+			result, err = validateAs(c, source, *as, *listen)
 		case source.AsBundle:
-			result, err = c.validateBundle(source)
+			result, err = validateBundle(c, source)
 		default:
-			result, err = c.validateHost(source, *listen)
+			result, err = validateHost(c, source, *listen)
 		}
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 }
 
 // validateHost checks the configuration of an agent on this machine, and its addresses if listen is true.
-func (c *command) validateHost(s *source, listen bool) (validation, error) {
+func validateHost(c *command, s *source, listen bool) (validation, error) {
 	if err := s.resolve(c); err != nil {
 		return validation{}, err
 	}
@@ -98,7 +98,7 @@ func (c *command) validateHost(s *source, listen bool) (validation, error) {
 }
 
 // validateAs is validateHost for the configuration that results from copying the command's argument to destination.
-func (c *command) validateAs(s *source, destination string, listen bool) (validation, error) {
+func validateAs(c *command, s *source, destination string, listen bool) (validation, error) {
 	if len(c.args) != 1 || destination == "" {
 		return validation{}, usagef("-as requires a destination and exactly one file")
 	}
@@ -113,11 +113,11 @@ func (c *command) validateAs(s *source, destination string, listen bool) (valida
 	if !s.given() {
 		s.ConfigDirs = []string{filepath.Dir(destination)}
 	}
-	return c.validateHost(s, listen)
+	return validateHost(c, s, listen)
 }
 
 // validateBundle checks directories for apply.
-func (c *command) validateBundle(s *source) (validation, error) {
+func validateBundle(c *command, s *source) (validation, error) {
 	if err := s.resolve(c); err != nil {
 		return validation{}, err
 	}

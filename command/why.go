@@ -25,18 +25,18 @@ failed, 2 invalid usage.`)
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(nodeFlagUsage, func(ctx context.Context) error {
-		firing, err := c.resolveAt(ctx, *at, anyFiring)
+	return withHostFlag(c, nodeFlagUsage, func(ctx context.Context) error {
+		firing, err := resolveAt(ctx, c, *at, anyFiring)
 		if err != nil {
 			return err
 		}
-		c.noteIgnoredNode(ctx)
+		noteIgnoredNode(ctx, c)
 		why, err := c.scopedClient().Why(ctx, c.job, firing)
-		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, why.OnNode, len(why.Runs)+len(why.Missed)))
+		err = cmp.Or(err, checkNodeOfNoRecords(ctx, c, why.OnNode, len(why.Runs)+len(why.Missed)))
 		if err != nil || c.format == formatJSON {
 			return c.show(&why, err, nil)
 		}
-		x, err := c.fetchExplanation(ctx, &why, firing)
+		x, err := fetchExplanation(ctx, c, &why, firing)
 		if err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ type explanation struct {
 }
 
 // fetchExplanation asks for the rest of the answer.
-func (c *command) fetchExplanation(ctx context.Context, why *api.Why, firing time.Time) (*explanation, error) {
+func fetchExplanation(ctx context.Context, c *command, why *api.Why, firing time.Time) (*explanation, error) {
 	firings, err := c.scopedClient().FiringResults(ctx, c.job, firing, firing)
 	x := &explanation{Why: why, firing: firing, isUnmerged: api.StatusOf(err) == http.StatusNotFound}
 	if err != nil && !x.isUnmerged {
@@ -80,15 +80,15 @@ func (c *command) fetchExplanation(ctx context.Context, why *api.Why, firing tim
 	x.now = c.Now()
 	x.job, _ = c.client.Job(ctx, c.job) // Without it, the answer lacks the zone and the next run.
 	x.zone = zoneFor(&x.job)
-	x.isAlone = c.asksSingleAgent(ctx)
-	x.planned = c.laterPeriods(ctx)
+	x.isAlone = asksSingleAgent(ctx, c)
+	x.planned = laterPeriods(ctx, c)
 	if run := x.failedRun(); run != nil {
-		x.output = c.lastLines(ctx, run.ID)
+		x.output = lastLines(ctx, c, run.ID)
 	}
 	if firing.IsZero() && x.lead != nil && x.lead.Result != api.OutcomeSuccess {
-		x.lastSuccess = c.lastSuccessText(ctx, x)
+		x.lastSuccess = lastSuccessText(ctx, c, x)
 	}
-	c.newPollNamer().renameWhy(ctx, why)
+	newPollNamer(c).renameWhy(ctx, why)
 	return x, nil
 }
 
@@ -142,7 +142,7 @@ func (x *explanation) failedRun() *api.Run {
 const outputTimeout = 5 * time.Second
 
 // lastLines returns the end of a run's output, or nothing if it is not available.
-func (c *command) lastLines(ctx context.Context, run string) []string {
+func lastLines(ctx context.Context, c *command, run string) []string {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	output, _ := c.client.Output(ctx, c.job, run) // The record still has the line that explains the failure.
@@ -150,7 +150,7 @@ func (c *command) lastLines(ctx context.Context, run string) []string {
 }
 
 // lastSuccessText says when the job last succeeded. If each host has its own firings, only the host of the lead counts.
-func (c *command) lastSuccessText(ctx context.Context, x *explanation) string {
+func lastSuccessText(ctx context.Context, c *command, x *explanation) string {
 	q := api.RunQuery{Job: c.job, Status: []string{api.OutcomeSuccess}, Limit: 1}
 	if !x.isAlone && (x.Host != "" || runsOnEachNode(&x.job)) {
 		q.Node = x.lead.Node
