@@ -78,7 +78,7 @@ func TestAdvice(t *testing.T) {
 		{"no cluster", func(c *api.Cluster, _ *api.Peer) { *c = api.Cluster{Error: "listen"} }, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got := advice(peered(test.change))
+			got := Advice(peered(test.change))
 			if len(got) != len(test.want) {
 				t.Fatalf("got %q, want %q", got, test.want)
 			}
@@ -108,8 +108,8 @@ func TestAdviceIsShown(t *testing.T) {
 		code             int
 		told             bool
 	}{
-		{"members", well, exitOK, false}, {"members", ill, exitOK, true}, {"members", headless, exitOK, true},
-		{"leader", well, exitOK, false}, {"leader", ill, exitOK, false}, {"leader", headless, exitNo, true},
+		{"members", well, ExitOK, false}, {"members", ill, ExitOK, true}, {"members", headless, ExitOK, true},
+		{"leader", well, ExitOK, false}, {"leader", ill, ExitOK, false}, {"leader", headless, ExitNo, true},
 	} {
 		for _, form := range []string{"table", "json"} {
 			r := run(t, nil, test.command, "-format="+form, "-address", test.address)

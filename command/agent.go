@@ -20,8 +20,9 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-func agentCommand(c *command) action {
-	c.describe("Run the agent", "[options] [PATH ...]", `
+// AgentCommand defines "yacron2 agent".
+func AgentCommand(c *Command) Action {
+	c.Describe("Run the agent", "[options] [PATH ...]", `
 Runs the agent in the foreground and logs to standard error. Job output goes to
 standard output and standard error. Each PATH is a configuration file, a crontab
 or a directory. Unless web.listen is set, the other commands of the same account
@@ -37,32 +38,32 @@ reach the agent through a private socket.
 Supports systemd's Type=notify and watchdog.
 
 Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`)
-	o := c.sourceFlags()
-	c.flags.BoolVar(&o.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
-	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, the agent uses its account's default directory, and logs the path.")
-	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
-	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
-	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
-	check := c.flags.Int("check-handover", 0, "Only check that this binary can take over from a running agent that uses this handover `FORMAT`. Used internally for upgrades with SIGUSR2.")
+	o := c.SourceFlags()
+	c.Flags.BoolVar(&o.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
+	c.Flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, the agent uses its account's default directory, and logs the path.")
+	c.Flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
+	c.Flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
+	c.Flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
+	check := c.Flags.Int("check-handover", 0, "Only check that this binary can take over from a running agent that uses this handover `FORMAT`. Used internally for upgrades with SIGUSR2.")
 	return func(ctx context.Context) error {
 		switch {
 		case *check != 0 && *check != agent.HandoverFormat:
-			return usagef("handover format %d is not supported by this version", *check)
-		case o.Dev && (o.given() || len(c.args) > 0 || o.DataDir != ""):
-			return usagef("-dev does not read or write files: omit the paths, -config-dir, -config-file and -data-dir")
+			return Usagef("handover format %d is not supported by this version", *check)
+		case o.Dev && (o.Given() || len(c.Args) > 0 || o.DataDir != ""):
+			return Usagef("-dev does not read or write files: omit the paths, -config-dir, -config-file and -data-dir")
 		case o.LogLevel != "" && !slices.Contains(api.LogLevels(), o.LogLevel):
-			return usagef("unknown log level %q: must be one of %s", o.LogLevel, strings.Join(api.LogLevels(), ", "))
+			return Usagef("unknown log level %q: must be one of %s", o.LogLevel, strings.Join(api.LogLevels(), ", "))
 		case o.LogFormat != "" && o.LogFormat != "text" && o.LogFormat != "json":
-			return usagef("unknown log format %q: must be text or json", o.LogFormat)
+			return Usagef("unknown log format %q: must be text or json", o.LogFormat)
 		case !o.Dev:
-			if err := o.resolve(c); err != nil {
-				return c.explain(err).withHint("or name a file or directory: yacron2 agent jobs.yaml").withHint("or try the sample jobs: yacron2 agent -dev")
+			if err := o.Resolve(c); err != nil {
+				return c.Explain(err).WithHint("or name a file or directory: yacron2 agent jobs.yaml").WithHint("or try the sample jobs: yacron2 agent -dev")
 			}
 		}
 		if *check != 0 {
 			err := agent.Check(o.Options)
 			if err == nil {
-				c.printf("%s\n", checkPassed)
+				c.Printf("%s\n", checkPassed)
 			}
 			return err
 		}
@@ -109,13 +110,13 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	// Without a handler, a write to a closed standard output or error ends the process. Jobs would inherit signal.Ignore.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 
-	p := &agentProcess{options: options, signals: signals, systemd: &notifier{}, warn: e.warnf}
+	p := &agentProcess{options: options, signals: signals, systemd: &notifier{}, warn: e.Warnf}
 	options.ShowStatus = func(text string) { p.systemd.status(text) }
 	state := p.inherit()
 	if state != nil {
 		options.Handover = state
 	} else if options.Dev {
-		e.printf(devIntroduction, api.DefaultAddress, agent.DevJobs)
+		e.Printf(devIntroduction, api.DefaultAddress, agent.DevJobs)
 	}
 	a, err := agent.New(options)
 	if state != nil {
@@ -134,7 +135,7 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 
 	systemd, err := newNotifier()
 	if err != nil {
-		e.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
+		e.Errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
 	}
 	defer systemd.close()
 	p.Agent, p.systemd = a, systemd

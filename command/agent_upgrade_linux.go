@@ -134,7 +134,7 @@ func (p *agentProcess) prepareUpgrade(ctx context.Context) (*os.File, error) {
 	check.WaitDelay = time.Second
 	out, err := check.CombinedOutput()
 	switch text := strings.TrimSpace(string(out)); {
-	case check.ProcessState.ExitCode() == exitMisuse:
+	case check.ProcessState.ExitCode() == ExitMisuse:
 		return nil, errors.New("the new version cannot take over from the running version: restart the agent instead")
 	case err != nil && text != "":
 		return nil, errors.New(text)

@@ -20,7 +20,7 @@ import (
 
 // applying is a run of the apply command.
 type applying struct {
-	*command
+	*Command
 	keys              keyring
 	note, pinned      string
 	history, approved bool
@@ -32,8 +32,9 @@ type applying struct {
 	status api.ApplyStatus
 }
 
-func applyCommand(c *command) action {
-	c.describe("Change the jobs of all nodes", "[options] DIR...", `
+// ApplyCommand defines "yacron2 apply".
+func ApplyCommand(c *Command) Action {
+	c.Describe("Change the jobs of all nodes", "[options] DIR...", `
 Shows the plan for the jobs in DIR and asks for confirmation. Then signs the
 files with an SSH key and sends them to the connected agent. Each node checks
 the signature and the jobs. Either all nodes switch to the new jobs, or none
@@ -47,38 +48,38 @@ are read as if they had been copied into one.
 
 Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 2 invalid usage.`)
-	a := &applying{command: c, keys: keyring{Env: &c.Env}}
-	c.flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If FILE is a public key, the matching key in ssh-agent is used. "+
+	a := &applying{Command: c, keys: keyring{Env: &c.Env}}
+	c.Flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If FILE is a public key, the matching key in ssh-agent is used. "+
 		"By default, the first key in ssh-agent that the node accepts is used.")
-	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
-	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
-	c.flags.autoApprove(&a.approved, "Do not ask.")
-	c.flags.BoolVar(&a.dryRun, "dry-run", false, "Check that the nodes can load the jobs, without changing anything. The signature of a dry run cannot be used to apply the jobs.")
-	c.flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs even if they belong to a different project.")
-	c.flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")
-	c.flags.Func("rollback", "Apply the files of an earlier `VERSION` again, as a new version. The earlier version must have been signed with your key or a key in -signers.", func(text string) (err error) {
+	c.Flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
+	c.Flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
+	c.Flags.AutoApprove(&a.approved, "Do not ask.")
+	c.Flags.BoolVar(&a.dryRun, "dry-run", false, "Check that the nodes can load the jobs, without changing anything. The signature of a dry run cannot be used to apply the jobs.")
+	c.Flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs even if they belong to a different project.")
+	c.Flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")
+	c.Flags.Func("rollback", "Apply the files of an earlier `VERSION` again, as a new version. The earlier version must have been signed with your key or a key in -signers.", func(text string) (err error) {
 		if a.rollback, err = strconv.ParseInt(text, 10, 64); err != nil || a.rollback < 1 {
 			return errors.New("must be the number of a version")
 		}
 		return nil
 	})
-	c.flags.StringVar(&a.signers, "signers", "", "With -rollback: `FILE` with other public keys that you trust.")
-	c.flags.StringVar(&a.exportTo, "export", "", "Write the files of the current version to `DIR`, which must be new or empty.")
-	c.formatFlag()
+	c.Flags.StringVar(&a.signers, "signers", "", "With -rollback: `FILE` with other public keys that you trust.")
+	c.Flags.StringVar(&a.exportTo, "export", "", "Write the files of the current version to `DIR`, which must be new or empty.")
+	c.FormatFlag()
 	return func(ctx context.Context) (err error) {
 		if err := a.checkUsage(); err != nil {
 			return err
 		}
-		a.status, err = c.client.ApplyStatus(ctx)
+		a.status, err = c.Client.ApplyStatus(ctx)
 		switch {
 		case err != nil:
 			return err
 		case !a.status.Enabled:
-			return failf("the agent has no apply section").withHint("add apply: {signers: FILE} to the configuration of each node")
+			return Failf("the agent has no apply section").WithHint("add apply: {signers: FILE} to the configuration of each node")
 		case a.pinned != "" && a.pinned != a.status.Cluster:
-			return failf("the agent is in the cluster %q, not in %q", a.status.Cluster, a.pinned)
+			return Failf("the agent is in the cluster %q, not in %q", a.status.Cluster, a.pinned)
 		case a.history:
-			return c.show(a.status, nil, func() { printVersions(c.Env, a.status) })
+			return c.Show(a.status, nil, func() { printVersions(c.Env, a.status) })
 		case a.exportTo != "":
 			return a.export(ctx)
 		}
@@ -89,23 +90,23 @@ Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 
 // checkUsage checks that the options fit together.
 func (a *applying) checkUsage() error {
-	modes := min(len(a.args), 1)
-	for _, given := range []bool{a.history, a.rollback != 0, a.flags.given("export")} {
+	modes := min(len(a.Args), 1)
+	for _, given := range []bool{a.history, a.rollback != 0, a.Flags.Given("export")} {
 		if given {
 			modes++
 		}
 	}
-	switch signs := len(a.args) > 0 || a.rollback != 0; {
+	switch signs := len(a.Args) > 0 || a.rollback != 0; {
 	case modes != 1 || !signs && a.exportTo == "" && !a.history:
-		return usagef("exactly one of a directory, -history, -rollback and -export is required")
+		return Usagef("exactly one of a directory, -history, -rollback and -export is required")
 	case !signs && (a.dryRun || a.replaceProject):
-		return usagef("-dry-run and -replace-project require a directory or -rollback")
+		return Usagef("-dry-run and -replace-project require a directory or -rollback")
 	case a.signers != "" && a.rollback == 0:
-		return usagef("-signers requires -rollback")
+		return Usagef("-signers requires -rollback")
 	case utf8.RuneCountInString(a.note) > bundle.MaxNote:
-		return usagef("-m: the note is longer than %d characters", bundle.MaxNote)
-	case signs && a.format == formatJSON && a.asks():
-		return usagef("-format=json requires -auto-approve")
+		return Usagef("-m: the note is longer than %d characters", bundle.MaxNote)
+	case signs && a.Format == FormatJSON && a.asks():
+		return Usagef("-format=json requires -auto-approve")
 	}
 	return nil
 }
@@ -117,7 +118,7 @@ func (a *applying) asks() bool { return !a.approved && !a.dryRun }
 type proposal struct {
 	content string // the hash of the archive
 	archive []byte // nil: the nodes have it
-	plan    *plan  // nil: not known
+	plan    *Plan  // nil: not known
 
 	warnings config.Diagnostics // of the files; they have been printed
 }
@@ -125,7 +126,7 @@ type proposal struct {
 // applied is the JSON output of apply. If there was nothing to change, Applied is false and Version the current one.
 type applied struct {
 	api.ApplyResult
-	Plan *plan `json:"plan,omitempty"`
+	Plan *Plan `json:"plan,omitempty"`
 }
 
 // apply shows the plan, asks, signs and sends.
@@ -140,20 +141,20 @@ func (a *applying) apply(ctx context.Context) error {
 	}
 	warnOutdated(a.Env, a.status.Version, a.status.Nodes)
 	if !a.dryRun && a.isCurrent(p.content) {
-		return a.show(applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func() {
-			a.printf("No changes: version %d already has these files.\n", a.status.Version)
+		return a.Show(applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func() {
+			a.Printf("No changes: version %d already has these files.\n", a.status.Version)
 		})
 	}
 	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note, DryRun: a.dryRun}
 	switch {
-	case a.format == formatJSON || p.plan == nil:
+	case a.Format == FormatJSON || p.plan == nil:
 	case p.plan.isEmpty():
-		a.printf("No job changes were found in the settings that could be compared.%s\n", textIf(!a.dryRun, " The files are signed as a new version."))
+		a.Printf("No job changes were found in the settings that could be compared.%s\n", If(!a.dryRun, " The files are signed as a new version."))
 	default:
 		printPlan(a.Env, *p.plan)
 	}
-	if a.asks() && !a.isApproved(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster), "apply") {
-		return failf("cancelled: nothing has changed")
+	if a.asks() && !a.IsApproved(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster), "apply") {
+		return Failf("cancelled: nothing has changed")
 	}
 	signed, err := bundle.Sign(next, key, a.Now())
 	if err != nil {
@@ -164,19 +165,19 @@ func (a *applying) apply(ctx context.Context) error {
 	if a.dryRun {
 		return a.sendDryRun(ctx, signed, p)
 	}
-	result, err := a.client.Apply(ctx, signed)
+	result, err := a.Client.Apply(ctx, signed)
 	switch _, lost := errors.AsType[*api.UnreachableError](err); {
 	case api.StatusOf(err) == http.StatusConflict:
-		return a.explain(err).withHint("merge the other change into your files, then plan again")
+		return a.Explain(err).WithHint("merge the other change into your files, then plan again")
 	case lost:
-		return failf("%v", err).withHint("either all nodes will switch to version %d or none will: to find out, run yacron2 apply -history on another node", next.Version)
+		return Failf("%v", err).WithHint("either all nodes will switch to version %d or none will: to find out, run yacron2 apply -history on another node", next.Version)
 	}
-	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result, p.warnings) }), failedIf(!result.Applied))
+	return cmp.Or(a.Show(applied{result, p.plan}, err, func() { printApplied(a.Env, result, p.warnings) }), FailedIf(!result.Applied))
 }
 
 // propose reads the directories, or the version of -rollback.
 func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, err error) {
-	current, err := a.client.Definitions(ctx)
+	current, err := a.Client.Definitions(ctx)
 	if err != nil {
 		return p, err
 	}
@@ -193,7 +194,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		jobs, diags = files.Define(sources)
 		err = diagnosed(a.Env, diags)
 	} else {
-		if files, jobs, diags, err = pack(a.command, sources); err == nil {
+		if files, jobs, diags, err = pack(a.Command, sources); err == nil {
 			p.archive, err = bundle.Pack(files.Files)
 			p.content = bundle.Hash(p.archive)
 		}
@@ -202,12 +203,12 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		err = config.CheckProject(current.Project, files)
 	}
 	if err == nil {
-		err = checkOlderMembers(ctx, a.client, &current, files)
+		err = checkOlderMembers(ctx, a.Client, &current, files)
 	}
 	if err != nil {
 		return p, err
 	}
-	plan, err := makePlan(ctx, a.command, &current, jobs, alerts)
+	plan, err := makePlan(ctx, a.Command, &current, jobs, alerts)
 	p.plan, p.warnings = &plan, diags.Warnings()
 	return p, err
 }
@@ -234,16 +235,16 @@ func printApplied(e Env, r api.ApplyResult, shown config.Diagnostics) {
 		}
 	}
 	if !r.Applied {
-		e.errorf("version %d was rejected: nothing has changed on any node", r.Version)
+		e.Errorf("version %d was rejected: nothing has changed on any node", r.Version)
 		return
 	}
-	e.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(namesText(switched, manyMembers))))
+	e.Printf("Applied version %d%s.\n", r.Version, Prefixed(" on ", Plain(Names(switched, ManyMembers))))
 	warnOutdated(e, r.Version, r.Nodes)
 }
 
 func warnOutdated(e Env, version int64, nodes []api.ApplyNode) {
 	for _, text := range behindInShort(version, nodes) {
-		e.warnf("%s", text)
+		e.Warnf("%s", text)
 	}
 }
 
@@ -255,16 +256,16 @@ func behindInShort(version int64, nodes []api.ApplyNode) (list []string) {
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n api.ApplyNode) bool { return !n.Behind || version == 0 })
 	reasonOf := func(n api.ApplyNode) reason {
-		return reason{n.Unreachable, textIf(!n.Unreachable, withoutName(n.Error, n.Node))}
+		return reason{n.Unreachable, If(!n.Unreachable, withoutName(n.Error, n.Node))}
 	}
 	for _, same := range lists.Group(nodes, reasonOf) {
-		switch names := nodeListText(applyNodeNames(same)); {
-		case len(same) <= fewHosts:
-			list = append(list, behind(version, same)...)
+		switch names := NodeList(applyNodeNames(same)); {
+		case len(same) <= FewHosts:
+			list = append(list, Behind(version, same)...)
 		case same[0].Unreachable:
 			list = append(list, fmt.Sprintf("%s have not answered and may be behind: they fetch version %d as soon as they can", names, version))
 		default:
-			list = append(list, fmt.Sprintf("%s are behind: they do not run version %d yet%s", names, version, prefixed(": ", same[0].Error)))
+			list = append(list, fmt.Sprintf("%s are behind: they do not run version %d yet%s", names, version, Prefixed(": ", same[0].Error)))
 		}
 	}
 	return list

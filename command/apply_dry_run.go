@@ -10,9 +10,9 @@ import (
 
 // sendDryRun has the nodes check what was signed for a dry run.
 func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p proposal) error {
-	result, err := a.client.Apply(ctx, signed)
-	err = a.show(applied{result, p.plan}, err, func() { printDryRun(a.Env, result, p.warnings) })
-	return cmp.Or(err, failedIf(!result.Passed))
+	result, err := a.Client.Apply(ctx, signed)
+	err = a.Show(applied{result, p.plan}, err, func() { printDryRun(a.Env, result, p.warnings) })
+	return cmp.Or(err, FailedIf(!result.Passed))
 }
 
 func printDryRun(e Env, r api.ApplyResult, shown config.Diagnostics) {
@@ -26,16 +26,16 @@ func printDryRun(e Env, r api.ApplyResult, shown config.Diagnostics) {
 			loaded = append(loaded, n.Node)
 		}
 	}
-	if len(unchecked) > fewHosts {
-		e.warnf("%s have not checked the jobs: they have not answered in time, or are not configured for apply", nodeListText(unchecked))
+	if len(unchecked) > FewHosts {
+		e.Warnf("%s have not checked the jobs: they have not answered in time, or are not configured for apply", NodeList(unchecked))
 	} else {
 		for _, node := range unchecked {
-			e.warnf("%s has not checked the jobs: it is unreachable, or is not configured for apply", node)
+			e.Warnf("%s has not checked the jobs: it is unreachable, or is not configured for apply", node)
 		}
 	}
 	if !r.Passed {
-		e.errorf("version %d would be rejected", r.Version)
+		e.Errorf("version %d would be rejected", r.Version)
 		return
 	}
-	e.printf("Dry run: the jobs load on %s. Nothing has changed.\n", plain(namesText(loaded, manyMembers)))
+	e.Printf("Dry run: the jobs load on %s. Nothing has changed.\n", Plain(Names(loaded, ManyMembers)))
 }

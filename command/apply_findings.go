@@ -26,7 +26,7 @@ func printFindings(e Env, r api.ApplyResult, shown config.Diagnostics) {
 func printRefusals(e Env, nodes []api.ApplyNode) {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n api.ApplyNode) bool { return n.Error == "" })
 	write := func(e Env, label string, n api.ApplyNode) {
-		e.notef("%s: %s", label, n.Error)
+		e.Notef("%s: %s", label, n.Error)
 		writeProblems(e, config.Error, n.Errors)
 	}
 	text := func(n api.ApplyNode) string {
@@ -35,8 +35,8 @@ func printRefusals(e Env, nodes []api.ApplyNode) {
 		return withoutName(text.String(), n.Node)
 	}
 	for _, same := range lists.Group(nodes, text) {
-		if len(same) > fewHosts {
-			write(e, nodeListText(applyNodeNames(same)), same[0])
+		if len(same) > FewHosts {
+			write(e, NodeList(applyNodeNames(same)), same[0])
 			continue
 		}
 		for _, n := range same {
@@ -74,9 +74,9 @@ func printNodeWarnings(e Env, nodes []api.ApplyNode, shown config.Diagnostics) {
 	for _, same := range lists.Group(warnings, func(w *nodeWarning) string { return strings.Join(w.nodes, "\n") }) {
 		label := "node " + same[0].nodes[0]
 		if len(same[0].nodes) > 1 {
-			label = nodeListText(same[0].nodes)
+			label = NodeList(same[0].nodes)
 		}
-		e.notef("%s: %s", label, count(len(same), "warning"))
+		e.Notef("%s: %s", label, Count(len(same), "warning"))
 		writeProblems(e, config.Warning, lists.Map(same, func(w *nodeWarning) api.Problem { return w.Problem }))
 	}
 }

@@ -22,9 +22,9 @@ import (
 )
 
 func printVersions(e Env, s api.ApplyStatus) {
-	e.printf("Cluster %s\n\n", plain(s.Cluster))
-	e.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, lists.Map(s.Versions, func(v api.AppliedVersion) []string {
-		return []string{strconv.FormatInt(v.Version, 10), instantText(v.Time), v.Signer, v.Key, v.Note}
+	e.Printf("Cluster %s\n\n", Plain(s.Cluster))
+	e.PrintTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, lists.Map(s.Versions, func(v api.AppliedVersion) []string {
+		return []string{strconv.FormatInt(v.Version, 10), Instant(v.Time), v.Signer, v.Key, v.Note}
 	}), "No version was applied yet.")
 	warnOutdated(e, s.Version, s.Nodes)
 }
@@ -34,7 +34,7 @@ func printVersions(e Env, s api.ApplyStatus) {
 func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content string, files *config.Bundle, err error) {
 	trusted := []config.Signer{{Key: own}}
 	if a.signers != "" {
-		others, err := loadSigners("-signers", a.signers)
+		others, err := LoadSigners("-signers", a.signers)
 		if err != nil {
 			return "", nil, err
 		}
@@ -42,25 +42,25 @@ func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content stri
 	}
 	i := slices.IndexFunc(a.status.Versions, func(v api.AppliedVersion) bool { return v.Version == a.rollback })
 	if i < 0 {
-		return "", nil, failf("the agent does not keep version %d", a.rollback).withHint("yacron2 apply -history lists the versions")
+		return "", nil, Failf("the agent does not keep version %d", a.rollback).WithHint("yacron2 apply -history lists the versions")
 	}
 	s, err := bundle.Parse(a.status.Versions[i].Bundle)
 	if err != nil {
-		return "", nil, failf("version %d: %v", a.rollback, err)
+		return "", nil, Failf("version %d: %v", a.rollback, err)
 	}
 	if _, ok := s.Among(trusted); !ok {
-		return "", nil, failf("version %d was signed with the key %s, which is not yours", a.rollback, s.Fingerprint()).
-			withHint("if you trust that key, pass -signers with a file that contains the public key")
+		return "", nil, Failf("version %d was signed with the key %s, which is not yours", a.rollback, s.Fingerprint()).
+			WithHint("if you trust that key, pass -signers with a file that contains the public key")
 	}
 	if s.Version != a.rollback || s.Cluster != a.status.Cluster {
-		return "", nil, failf("the files that the agent lists as version %d were signed as version %d of the cluster %q", a.rollback, s.Version, s.Cluster)
+		return "", nil, Failf("the files that the agent lists as version %d were signed as version %d of the cluster %q", a.rollback, s.Version, s.Cluster)
 	}
 	a.note = cmp.Or(a.note, fmt.Sprintf("rollback to version %d", s.Version))
-	a.notef("Version %d was signed at %s with %s%s", s.Version, instantText(api.At(s.Time)), s.Fingerprint(), prefixed(": ", s.Note))
-	b, err := a.client.Bundle(ctx, a.rollback)
+	a.Notef("Version %d was signed at %s with %s%s", s.Version, Instant(api.At(s.Time)), s.Fingerprint(), Prefixed(": ", s.Note))
+	b, err := a.Client.Bundle(ctx, a.rollback)
 	switch {
 	case api.StatusOf(err) == http.StatusForbidden:
-		a.warnf("cannot show a plan: reading the files of a version needs a token with the admin scope")
+		a.Warnf("cannot show a plan: reading the files of a version needs a token with the admin scope")
 		return s.Content, nil, nil
 	case err == nil:
 		files, err = s.Unpack(b.Content)
@@ -71,14 +71,14 @@ func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content stri
 // export writes the files of the current version.
 func (a *applying) export(ctx context.Context) error {
 	if a.status.Version == 0 {
-		return failf("no version was applied yet")
+		return Failf("no version was applied yet")
 	}
 	if entries, err := os.ReadDir(a.exportTo); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return failf("%s is not an empty directory", a.exportTo).withHint("export to a new directory, so that no other files are mixed in")
+		return Failf("%s is not an empty directory", a.exportTo).WithHint("export to a new directory, so that no other files are mixed in")
 	}
-	b, err := a.client.Bundle(ctx, a.status.Version)
+	b, err := a.Client.Bundle(ctx, a.status.Version)
 	if err != nil {
-		return ifNotFound(err, failf("the agent does not have version %d yet", a.status.Version).withHint("ask another node"))
+		return IfNotFound(err, Failf("the agent does not have version %d yet", a.status.Version).WithHint("ask another node"))
 	}
 	s, err := bundle.Parse(b)
 	if err != nil {
@@ -92,8 +92,8 @@ func (a *applying) export(ctx context.Context) error {
 		Version int64  `json:"version"`
 		Key     string `json:"key"`
 	}{s.Version, s.Fingerprint()}
-	return a.show(result, err, func() {
-		a.printf("Wrote %s of version %d, signed with %s, to %s.\n", count(len(files.Files), "file"), result.Version, result.Key, a.exportTo)
+	return a.Show(result, err, func() {
+		a.Printf("Wrote %s of version %d, signed with %s, to %s.\n", Count(len(files.Files), "file"), result.Version, result.Key, a.exportTo)
 	})
 }
 

@@ -34,22 +34,22 @@ func (k *keyring) close() {
 // fingerprints.
 func (k *keyring) signer(accepted []string) (ssh.Signer, error) {
 	if len(accepted) == 0 {
-		return nil, failf("the agent has no signing keys configured").withHint("the agent's apply.signers file is empty or cannot be read")
+		return nil, Failf("the agent has no signing keys configured").WithHint("the agent's apply.signers file is empty or cannot be read")
 	}
 	if k.file == "" {
 		signer, err := k.fromAgent(accepted...)
 		if err != nil {
-			return nil, failf("no key to sign with: %v", err).withHint("pass -key FILE, or ssh-add a key that is in the node's apply.signers")
+			return nil, Failf("no key to sign with: %v", err).WithHint("pass -key FILE, or ssh-add a key that is in the node's apply.signers")
 		}
 		return signer, nil
 	}
 	signer, err := k.fromFile()
 	switch {
 	case err != nil:
-		return nil, failf("-key %s: %v", k.file, err)
+		return nil, Failf("-key %s: %v", k.file, err)
 	case !slices.Contains(accepted, ssh.FingerprintSHA256(signer.PublicKey())):
-		return nil, failf("the agent does not accept the key %s", ssh.FingerprintSHA256(signer.PublicKey())).
-			withHint("add the public key to the apply.signers file on each node")
+		return nil, Failf("the agent does not accept the key %s", ssh.FingerprintSHA256(signer.PublicKey())).
+			WithHint("add the public key to the apply.signers file on each node")
 	}
 	return signer, nil
 }
@@ -83,7 +83,7 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 	case locked != nil && in != nil && term.IsTerminal(int(in.Fd())):
 		_, _ = fmt.Fprintf(k.Stderr, "Passphrase of %s: ", k.file)
 		passphrase, err := term.ReadPassword(int(in.Fd()))
-		if k.notef(""); err != nil {
+		if k.Notef(""); err != nil {
 			return nil, err
 		}
 		return ssh.ParsePrivateKeyWithPassphrase(text, passphrase)
@@ -115,5 +115,5 @@ func (k *keyring) fromAgent(fingerprints ...string) (ssh.Signer, error) {
 			return signer, nil
 		}
 	}
-	return nil, fmt.Errorf("none of the %s in ssh-agent is an accepted signing key", count(len(signers), "key"))
+	return nil, fmt.Errorf("none of the %s in ssh-agent is an accepted signing key", Count(len(signers), "key"))
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func auditCommand(c *command) action {
-	c.describe("Check that every due firing has exactly one record", selectionUsage, `
+// AuditCommand defines "yacron2 audit".
+func AuditCommand(c *Command) Action {
+	c.Describe("Check that every due firing has exactly one record", SelectionUsage, `
 Recomputes the firings that were due from the schedules that were in force, and
 compares them with the records of all nodes. After its verdict, it lists the
 jobs that have firings in any column other than RAN:
@@ -33,35 +34,35 @@ Names, patterns and -label select jobs. In a pattern, * stands for any text.
 
 Exit codes: 0 no findings, 1 a firing is unaccounted for or ran twice, or the
 request failed, 2 invalid usage.`)
-	c.addSelection()
+	c.AddSelection()
 	patternFlag(c, "job")
 	var from, to time.Time
-	periodFilter(c.flags, &from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
+	periodFilter(c.Flags, &from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
 		"Audit the firings before this `TIME`; now by default.")
-	all := c.flags.Bool("all", false, "List all jobs, including jobs whose firings all ran exactly once.")
-	c.formatFlag()
+	all := c.Flags.Bool("all", false, "List all jobs, including jobs whose firings all ran exactly once.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
 		result, err := auditWithProgress(ctx, c, from, to)
-		if err == nil && !c.selection.IsAll() && len(result.Jobs) == 0 {
-			c.warnf("no job with a schedule matches the selection: yacron2 jobs shows all jobs")
+		if err == nil && !c.Selection.IsAll() && len(result.Jobs) == 0 {
+			c.Warnf("no job with a schedule matches the selection: yacron2 jobs shows all jobs")
 		}
-		if err := c.show(&result, queryError(err), func() { printAudit(c.Env, &result, *all || !c.selection.IsAll()) }); err != nil {
+		if err := c.Show(&result, QueryError(err), func() { printAudit(c.Env, &result, *all || !c.Selection.IsAll()) }); err != nil {
 			return err
 		}
-		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
+		return FailedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
 	}
 }
 
 // auditWithProgress shows the progress in one line of a terminal, and erases the line at the end.
-func auditWithProgress(ctx context.Context, c *command, from, to time.Time) (api.Audit, error) {
+func auditWithProgress(ctx context.Context, c *Command, from, to time.Time) (api.Audit, error) {
 	const eraseLine = "\r\x1b[K"
 	shown := false
-	result, err := c.client.AuditSelection(ctx, c.apiSelection(), from, to, func(p api.AuditProgress) {
+	result, err := c.Client.AuditSelection(ctx, c.APISelection(), from, to, func(p api.AuditProgress) {
 		if shown = c.Terminal(c.Stderr); shown {
 			_, _ = fmt.Fprint(c.Stderr, eraseLine+progressText(p))
 		}
 	})
-	_, _ = fmt.Fprint(c.Stderr, textIf(shown, eraseLine))
+	_, _ = fmt.Fprint(c.Stderr, If(shown, eraseLine))
 	return result, err
 }
 
@@ -69,12 +70,12 @@ func progressText(p api.AuditProgress) string {
 	if p.Total == 0 {
 		return "Auditing: preparing"
 	}
-	return fmt.Sprintf("Auditing: %d%% of the jobs, %s read", 100*p.Done/p.Total, count(int(p.Records), "record"))
+	return fmt.Sprintf("Auditing: %d%% of the jobs, %s read", 100*p.Done/p.Total, Count(int(p.Records), "record"))
 }
 
 func printAudit(e Env, a *api.Audit, all bool) {
-	e.printf("%s\n", verdictText(a))
-	e.printf("Firings from %s to %s, according to the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
+	e.Printf("%s\n", verdictText(a))
+	e.Printf("Firings from %s to %s, according to the records on %s.\n", Instant(a.From), Instant(a.To), Plain(a.Node))
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	var rows, findings [][]string
 	for _, j := range a.Jobs {
@@ -83,14 +84,14 @@ func printAudit(e Env, a *api.Audit, all bool) {
 		}
 		rows = append(rows, []string{j.Name, number(j.Due), number(j.Ran), causesText(j.Skipped), causesText(j.Missed), number(j.Unknown), number(j.Unaccounted), number(j.Twice)})
 		for _, f := range j.Findings {
-			findings = append(findings, []string{f.Kind, j.Name + prefixed(" on ", f.Node), firingsText(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
+			findings = append(findings, []string{f.Kind, j.Name + Prefixed(" on ", f.Node), firingsText(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
 		}
 	}
-	e.printSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
-	e.printSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
-	e.printSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
+	e.PrintSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
+	e.PrintSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
+	e.PrintSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
 	if omitted := len(a.Jobs) - len(rows); omitted > 0 {
-		e.printf("\n-all also lists the counts for %s.\n", count(omitted, "more job"))
+		e.Printf("\n-all also lists the counts for %s.\n", Count(omitted, "more job"))
 	}
 }
 
@@ -107,11 +108,11 @@ func verdictText(a *api.Audit) string {
 			}
 		}
 	}
-	firings := count(int(due), "due firing")
-	doubt := textIf(unjudged > 0, count(int(unjudged), "firing")+" without a record cannot be judged, and may not have run.")
+	firings := Count(int(due), "due firing")
+	doubt := If(unjudged > 0, Count(int(unjudged), "firing")+" without a record cannot be judged, and may not have run.")
 	switch {
 	case unaccounted+twice > 0:
-		return join(" ", fmt.Sprintf("Of %s, %d unaccounted and %d ran twice.", firings, unaccounted, twice), doubt)
+		return Join(" ", fmt.Sprintf("Of %s, %d unaccounted and %d ran twice.", firings, unaccounted, twice), doubt)
 	case due == 0:
 		return cmp.Or(doubt, "There is no firing to judge.")
 	case unjudged > 0:
@@ -135,7 +136,7 @@ func notJudgedRows(a *api.Audit) [][]string {
 		if p.Node != "" {
 			jobs = "some on " + p.Node
 		}
-		return []string{spanText(p.From, p.To), jobs, p.Reason}
+		return []string{Span(p.From, p.To), jobs, p.Reason}
 	})
 	var order [][2]string
 	jobs := make(map[[2]string][]string)
@@ -145,11 +146,11 @@ func notJudgedRows(a *api.Audit) [][]string {
 			if jobs[key] == nil {
 				order = append(order, key)
 			}
-			jobs[key] = append(jobs[key], j.Name+prefixed(" on ", p.Node))
+			jobs[key] = append(jobs[key], j.Name+Prefixed(" on ", p.Node))
 		}
 	}
 	for _, key := range order {
-		rows = append(rows, []string{key[0], namesText(jobs[key], 3), key[1]})
+		rows = append(rows, []string{key[0], Names(jobs[key], 3), key[1]})
 	}
 	return rows
 }

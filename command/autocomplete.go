@@ -13,24 +13,24 @@ import (
 )
 
 // AutocompleteArgs completes the arguments of the command.
-func (c *command) AutocompleteArgs() complete.Predictor {
-	switch c.takes {
-	case argJob, argJobs, argJobSet:
+func (c *Command) AutocompleteArgs() complete.Predictor {
+	switch c.Takes {
+	case ArgJob, ArgJobs, ArgJobSet:
 		return complete.PredictFunc(c.predictJobs)
-	case argJobPaths:
+	case ArgJobPaths:
 		return complete.PredictOr(complete.PredictFunc(c.predictJobs), complete.PredictFiles("*"))
-	case argPaths:
+	case ArgPaths:
 		return complete.PredictFiles("*")
-	case argShell:
+	case ArgShell:
 		return complete.PredictSet("bash", "zsh", "fish")
 	}
 	return complete.PredictNothing
 }
 
 // AutocompleteFlags completes the options of the command and their values.
-func (c *command) AutocompleteFlags() complete.Flags {
+func (c *Command) AutocompleteFlags() complete.Flags {
 	flags := complete.Flags{"-help": complete.PredictNothing}
-	c.flags.VisitAll(func(f *flag.Flag) { flags["-"+f.Name] = predictValue(f) })
+	c.Flags.VisitAll(func(f *flag.Flag) { flags["-"+f.Name] = predictValue(f) })
 	return flags
 }
 
@@ -40,12 +40,12 @@ func predictValue(f *flag.Flag) complete.Predictor {
 	switch value, _ := flag.UnquoteUsage(f); {
 	case value == "":
 		return complete.PredictNothing // of a switch
-	case f.Name == "format" && strings.Contains(f.Usage, formatCSV):
-		return complete.PredictSet(formatTable, formatJSON, formatCSV)
+	case f.Name == "format" && strings.Contains(f.Usage, FormatCSV):
+		return complete.PredictSet(FormatTable, FormatJSON, FormatCSV)
 	case f.Name == "format":
-		return complete.PredictSet(formatTable, formatJSON)
+		return complete.PredictSet(FormatTable, FormatJSON)
 	case f.Name == "log-format":
-		return complete.PredictSet("text", formatJSON)
+		return complete.PredictSet("text", FormatJSON)
 	case f.Name == "log-level":
 		return complete.PredictSet(api.LogLevels()...)
 	case value == "DIR":
@@ -57,9 +57,9 @@ func predictValue(f *flag.Flag) complete.Predictor {
 }
 
 // predictJobs completes the name of a job, if the agent responds within a second.
-func (c *command) predictJobs(complete.Args) []string {
+func (c *Command) predictJobs(complete.Args) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	jobs, _ := c.fetchJobs(ctx, api.JobQuery{}) // a shell cannot show errors
-	return slices.Sorted(slices.Values(jobNames(jobs)))
+	jobs, _ := c.FetchJobs(ctx, api.JobQuery{}) // a shell cannot show errors
+	return slices.Sorted(slices.Values(JobNames(jobs)))
 }

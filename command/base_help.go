@@ -7,19 +7,19 @@ import (
 )
 
 // Help returns how to call the command, what it does, and its options.
-func (c *command) Help() string {
+func (c *Command) Help() string {
 	var own, shared string
-	c.flags.VisitAll(func(f *flag.Flag) {
+	c.Flags.VisitAll(func(f *flag.Flag) {
 		value, usage := flag.UnquoteUsage(f)
-		text := "\n  -" + f.Name + prefixed("=", value) + "\n" + wrap(usage, "      ")
+		text := "\n  -" + f.Name + Prefixed("=", value) + "\n" + wrap(usage, "      ")
 		if slices.Contains(connectionFlags, f.Name) {
 			shared += text
 		} else {
 			own += text
 		}
 	})
-	text := "Usage: yacron2 " + c.name + prefixed(" ", c.usage) + "\n\n" + c.examples + strings.Trim(c.text, "\n") + "\n"
-	return strings.TrimRight(text+prefixed("\nOptions:\n", own)+prefixed("\nConnection:\n", shared), "\n")
+	text := "Usage: yacron2 " + c.Name + Prefixed(" ", c.usage) + "\n\n" + c.Examples + strings.Trim(c.text, "\n") + "\n"
+	return strings.TrimRight(text+Prefixed("\nOptions:\n", own)+Prefixed("\nConnection:\n", shared), "\n")
 }
 
 const helpWidth = 80

@@ -10,13 +10,14 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-func chainListCommand(c *command) action {
-	c.describe("List the chains and their state", "[options]", `
+// ChainListCommand defines "yacron2 chain list".
+func ChainListCommand(c *Command) Action {
+	c.Describe("List the chains and their state", "[options]", `
 Lists each chain by its first job, with the jobs that follow, and the state of
 its latest round.`)
-	c.formatFlag()
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		jobs, err := c.client.QueryJobs(ctx, api.JobQuery{Brief: true})
+		jobs, err := c.Client.QueryJobs(ctx, api.JobQuery{Brief: true})
 		if err != nil {
 			return err
 		}
@@ -27,7 +28,7 @@ its latest round.`)
 			if len(j.After) == 0 && j.DAG == "" || listed[j.Name] {
 				continue
 			}
-			chain, err := c.client.Chain(ctx, j.Name, time.Time{})
+			chain, err := c.Client.Chain(ctx, j.Name, time.Time{})
 			if err != nil {
 				return err
 			}
@@ -36,10 +37,10 @@ its latest round.`)
 			for _, s := range chain.Steps {
 				names, listed[s.Name] = append(names, s.Name), true
 			}
-			rows = append(rows, []string{cmp.Or(chain.DAG, chain.Name), instantText(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
+			rows = append(rows, []string{cmp.Or(chain.DAG, chain.Name), Instant(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
 		}
-		return c.show(chains, nil, func() {
-			c.printTable([]string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows, "No chains are configured.")
+		return c.Show(chains, nil, func() {
+			c.PrintTable([]string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows, "No chains are configured.")
 		})
 	}
 }
@@ -71,30 +72,31 @@ func stepIn(chain *api.Chain, state string) (name string, ok bool) {
 	return "", false
 }
 
-func chainShowCommand(c *command) action {
-	c.describe("Show a round of a chain", "[options] JOB", `
+// ChainShowCommand defines "yacron2 chain show".
+func ChainShowCommand(c *Command) Action {
+	c.Describe("Show a round of a chain", "[options] JOB", `
 Shows the latest round of the chain that contains JOB: the state and node of
 each job, their values, and what pending jobs are waiting for. It also lists all
 rounds that wait for an approval. A round is one pass through all jobs of a chain.`)
-	at := c.flags.bound("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
-	c.formatFlag()
+	at := c.Flags.Bound("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands."+DateHelp)
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		round, err := resolveAt(ctx, c, *at, recordedRound)
+		round, err := ResolveAt(ctx, c, *at, RecordedRound)
 		if err != nil {
 			return err
 		}
-		chain, err := c.client.ChainWithArchive(ctx, c.job, round)
-		return c.show(&chain, err, func() {
-			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
-			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
-			c.printSection([]string{"JOB", "NAME", "SOURCE", "VALUE"}, stepValueRows(chain.Steps))
+		chain, err := c.Client.ChainWithArchive(ctx, c.Job, round)
+		return c.Show(&chain, err, func() {
+			Pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", Instant(chain.Firing)}, {"State", chainText(&chain)}})
+			c.PrintSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
+			c.PrintSection([]string{"JOB", "NAME", "SOURCE", "VALUE"}, StepValueRows(chain.Steps))
 			var waiting [][]string
 			for _, s := range chain.Steps {
 				for _, at := range s.Awaiting {
-					waiting = append(waiting, []string{instantText(at), inRound(at, "approve", s.Name)})
+					waiting = append(waiting, []string{Instant(at), inRound(at, "approve", s.Name)})
 				}
 			}
-			c.printSection([]string{"WAITING FOR APPROVAL", "TO APPROVE"}, waiting)
+			c.PrintSection([]string{"WAITING FOR APPROVAL", "TO APPROVE"}, waiting)
 		})
 	}
 }
@@ -128,7 +130,7 @@ func chainRows(steps []api.Step) (rows [][]string) {
 			if depth >= maxTreeDepth {
 				below = ""
 			}
-			row := []string{indent + branch + s.Name, s.State, s.Node, instantText(s.StartedAt), "", s.Reason}
+			row := []string{indent + branch + s.Name, s.State, s.Node, Instant(s.StartedAt), "", s.Reason}
 			if isSettled := s.Standing == api.StandingNotNeeded; isSettled && endedBadly(*s) {
 				row[1] += " (not needed)"
 			} else if api.IsLeft(s.Standing) && s.State == api.StepSucceeded {
@@ -138,7 +140,7 @@ func chainRows(steps []api.Step) (rows [][]string) {
 				row[0] += " (also after " + strings.Join(others, ", ") + ")"
 			}
 			if s.Run != nil {
-				row[4] = secondsText(s.Run.Duration)
+				row[4] = Seconds(s.Run.Duration)
 			}
 			rows = append(rows, row)
 			draw(s.Name, indent+below, depth+1)
@@ -148,8 +150,9 @@ func chainRows(steps []api.Step) (rows [][]string) {
 	return rows
 }
 
-func chainRunCommand(c *command) action {
-	c.describe("Start a round of a chain", "[options] JOB", `
+// ChainRunCommand defines "yacron2 chain run".
+func ChainRunCommand(c *Command) Action {
+	c.Describe("Start a round of a chain", "[options] JOB", `
 Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
 job runs on the node that owns it.
 
@@ -164,14 +167,14 @@ connected node does not run the chain, -wait and -from need -node.
 
 Exit codes: 0 started, 1 not started, 2 invalid usage. With -wait or -from: 0 all
 rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
-	j := &jobRun{command: c}
-	j.at = c.flags.bound("at", "Run the round of the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
-	j.from = c.flags.bound("from", "Run the rounds of all firings from this `TIME` or date on, one after the other.")
-	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
-	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
-	c.flags.BoolVar(&j.wait, "wait", false, "Follow the round until all its jobs have ended.")
-	c.flags.StringVar(&j.node, "node", "", "Start the first jobs on this `NODE`. An EveryNode chain runs there entirely.")
-	j.set = c.flags.parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
+	j := &jobRun{Command: c}
+	j.at = c.Flags.Bound("at", "Run the round of the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+DateHelp)
+	j.from = c.Flags.Bound("from", "Run the rounds of all firings from this `TIME` or date on, one after the other.")
+	j.to = c.Flags.Bound("to", "The `TIME` or date of the last firing to run. Now by default.")
+	c.Flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
+	c.Flags.BoolVar(&j.wait, "wait", false, "Follow the round until all its jobs have ended.")
+	c.Flags.StringVar(&j.node, "node", "", "Start the first jobs on this `NODE`. An EveryNode chain runs there entirely.")
+	j.set = c.Flags.Parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		if err := j.checkFiringOptions(); err != nil {
 			return err
@@ -185,7 +188,7 @@ rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
 		if err := checkParameters(ctx, c, j.set, true); err != nil {
 			return err
 		}
-		start, err := c.client.StartChainWith(ctx, c.job, j.set)
+		start, err := c.Client.StartChainWith(ctx, c.Job, j.set)
 		if err := printRound(c, start, err); err != nil || !j.wait {
 			return err
 		}
@@ -194,13 +197,13 @@ rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
 }
 
 // printRound prints the result of starting a job in a round.
-func printRound(c *command, start api.Start, err error) error {
+func printRound(c *Command, start api.Start, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case start.State == api.StartFailed:
-		return failf("%s did not start: %s", c.job, start.Reason)
+		return Failf("%s did not start: %s", c.Job, start.Reason)
 	}
-	printStart(c, start, "on "+plain(start.Node)+" in the round of "+instantText(start.Firing))
+	printStart(c, start, "on "+Plain(start.Node)+" in the round of "+Instant(start.Firing))
 	return nil
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-func chainApproveCommand(c *command) action {
-	c.describe("Approve or reject a waiting round", "[options] JOB", `
+// ChainApproveCommand defines "yacron2 chain approve".
+func ChainApproveCommand(c *Command) Action {
+	c.Describe("Approve or reject a waiting round", "[options] JOB", `
 Approves a round that is waiting for the approval job JOB, so that the following
 jobs run. If several rounds are waiting, the command asks you to choose one, or
 takes the oldest if it is not run on a terminal. yacron2 chain show lists the
@@ -19,12 +20,12 @@ waiting rounds.
 
 On a terminal, the command shows the values of the round and asks before it
 approves them. If they change meanwhile, it asks again.`)
-	at := c.flags.bound("at", "Approve or reject the round that began at this `TIME`."+dateHelp)
-	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
-	again := c.flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
-	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
+	at := c.Flags.Bound("at", "Approve or reject the round that began at this `TIME`."+DateHelp)
+	reject := c.Flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
+	again := c.Flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
+	reason := c.Flags.String("reason", "", "`TEXT` to record as the reason.")
 	return func(ctx context.Context) error {
-		round, err := resolveAt(ctx, c, *at, recordedRound)
+		round, err := ResolveAt(ctx, c, *at, RecordedRound)
 		if err != nil {
 			return err
 		}
@@ -32,7 +33,7 @@ approves them. If they change meanwhile, it asks again.`)
 		if *reject {
 			request.Decision, done = api.Reject, "Rejected"
 		}
-		job, _ := c.client.Job(ctx, c.job) // if that fails, so does the decision
+		job, _ := c.Client.Job(ctx, c.Job) // if that fails, so does the decision
 		if at.IsZero() && len(job.Awaiting) > 0 {
 			if request.Firing, err = chooseRound(c, request.Decision, job.Awaiting); err != nil {
 				return err
@@ -41,35 +42,35 @@ approves them. If they change meanwhile, it asks again.`)
 		if err := decide(ctx, c, request); err != nil || request.Firing.IsZero() { // the agent has chosen the round
 			return confirm(c, done, err)
 		}
-		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))
+		c.Printf("%s %s in the round of %s.\n", done, Plain(c.Job), Instant(request.Firing))
 		if rest := slices.DeleteFunc(job.Awaiting, func(i api.Instant) bool { return i.Equal(request.Firing.Time) }); len(rest) > 0 {
-			c.hintf("still waiting: %s; %s lists them", count(len(rest), "round"), shell.Command("chain show", c.job))
+			c.Hintf("still waiting: %s; %s lists them", Count(len(rest), "round"), shell.Command("chain show", c.Job))
 		}
 		return nil
 	}
 }
 
 // decide sends a decision. On a terminal, it approves only the values that the user has seen and confirmed.
-func decide(ctx context.Context, c *command, request api.DecisionRequest) error {
-	if !c.interactive() || request.Decision != api.Approve || request.Firing.IsZero() {
-		return c.client.Decide(ctx, c.job, request)
+func decide(ctx context.Context, c *Command, request api.DecisionRequest) error {
+	if !c.Interactive() || request.Decision != api.Approve || request.Firing.IsZero() {
+		return c.Client.Decide(ctx, c.Job, request)
 	}
 	for {
-		chain, err := c.client.ChainWithArchive(ctx, c.job, request.Firing.Time)
+		chain, err := c.Client.ChainWithArchive(ctx, c.Job, request.Firing.Time)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == c.job }); i >= 0 {
+		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == c.Job }); i >= 0 {
 			request.IfUnchanged = chain.Steps[i].Fingerprint
 		}
 		if err := confirmValues(c, &chain); err != nil {
 			return err
 		}
-		err = c.client.Decide(ctx, c.job, request)
+		err = c.Client.Decide(ctx, c.Job, request)
 		if api.CodeOf(err) != api.CodeChanged || !hasValues(&chain) {
 			return err
 		}
-		c.warnf("the round has changed since it was shown, so nothing was approved")
+		c.Warnf("the round has changed since it was shown, so nothing was approved")
 	}
 }
 
@@ -78,36 +79,36 @@ func hasValues(chain *api.Chain) bool {
 }
 
 // confirmValues shows the values of a round, if it has any, and returns an error unless the user approves them.
-func confirmValues(c *command, chain *api.Chain) error {
+func confirmValues(c *Command, chain *api.Chain) error {
 	if !hasValues(chain) {
 		return nil
 	}
-	c.notef("The round of %s has these values:", instantText(chain.Firing))
+	c.Notef("The round of %s has these values:", Instant(chain.Firing))
 	for _, step := range chain.Steps {
 		for _, v := range step.Values {
-			c.notef("  %s  %s=%s", plain(step.Name), plain(v.Name), plain(stepValueText(v, "an earlier job")))
+			c.Notef("  %s  %s=%s", Plain(step.Name), Plain(v.Name), Plain(StepValueText(v, "an earlier job")))
 		}
 	}
-	if !c.agrees("Approve %s?", plain(c.job)) {
-		return failf("nothing was approved")
+	if !c.Agrees("Approve %s?", Plain(c.Job)) {
+		return Failf("nothing was approved")
 	}
 	return nil
 }
 
 // chooseRound returns one of the waiting rounds: the one that the user picks on a terminal, or else the oldest.
-func chooseRound(c *command, decision string, waiting []api.Instant) (api.Instant, error) {
-	if len(waiting) == 1 || !c.interactive() {
+func chooseRound(c *Command, decision string, waiting []api.Instant) (api.Instant, error) {
+	if len(waiting) == 1 || !c.Interactive() {
 		return waiting[0], nil
 	}
-	c.notef("%d rounds wait for %s:", len(waiting), c.job)
+	c.Notef("%d rounds wait for %s:", len(waiting), c.Job)
 	for i, at := range waiting {
-		c.notef("  %d  %s", i+1, instantText(at))
+		c.Notef("  %d  %s", i+1, Instant(at))
 	}
-	answer, _ := c.ask("Which one do you %s? [1-%d] ", decision, len(waiting))
+	answer, _ := c.Ask("Which one do you %s? [1-%d] ", decision, len(waiting))
 	n, err := strconv.Atoi(answer)
 	if err != nil || n < 1 || n > len(waiting) {
-		return api.Instant{}, failf("no round was chosen, so nothing was approved or rejected").
-			withHint("answer with a number, or name the round: -at %s", waiting[0].UTC().Format(time.RFC3339))
+		return api.Instant{}, Failf("no round was chosen, so nothing was approved or rejected").
+			WithHint("answer with a number, or name the round: -at %s", waiting[0].UTC().Format(time.RFC3339))
 	}
 	return waiting[n-1], nil
 }

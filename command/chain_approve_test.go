@@ -40,11 +40,11 @@ func TestApproveAsksOnATerminal(t *testing.T) {
 			asked := strings.Contains(questions.String(), "  2  2026-02-01 06:00:00Z\nWhich one do you approve? [1-2] ")
 			assert.Equal(t, test.terminal, asked, "whether the command asks; stderr: %s", &questions)
 			if test.firing == "" {
-				assert.NotEqual(t, exitOK, code, "exit code")
+				assert.NotEqual(t, ExitOK, code, "exit code")
 				assert.Empty(t, sent, "decision sent to the agent")
 				return
 			}
-			assert.Equal(t, exitOK, code, "exit code; stderr: %s", &questions)
+			assert.Equal(t, ExitOK, code, "exit code; stderr: %s", &questions)
 			assert.Contains(t, sent, test.firing, "decision sent to the agent")
 			assert.Contains(t, out.String(), test.firing, "standard output")
 		})

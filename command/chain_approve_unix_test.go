@@ -37,7 +37,7 @@ jobs:
 	env := agentIn(t, dir)
 	build := func(value string, args ...string) {
 		require.NoError(t, os.WriteFile(version, []byte("VERSION="+value+"\n"), 0o600))
-		run(t, env, args...).requireCode(t, exitOK)
+		run(t, env, args...).requireCode(t, ExitOK)
 		testutil.Await(t, "the round waits with "+value, func() bool {
 			out := run(t, env, "chain", "show", "build").out
 			return strings.Contains(out, value) && strings.Contains(out, "chain approve review")
@@ -58,7 +58,7 @@ jobs:
 		Stdin: user, Stdout: &out, Stderr: &questions,
 		Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return true },
 	})
-	assert.NotEqual(t, exitOK, code, "exit code")
+	assert.NotEqual(t, ExitOK, code, "exit code")
 	assert.Regexp(t, `(?s)deploy  VERSION=2\.3\.0.*has changed.*deploy  VERSION=9\.9\.9.*nothing was approved`, questions.String())
 	assert.Contains(t, run(t, env, "chain", "show", "build").out, "chain approve review", "the round should still wait")
 }

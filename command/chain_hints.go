@@ -14,23 +14,23 @@ import (
 
 // noteLaterSteps says whether the steps after a job run too, if the command has started the job.
 func (c *jobRun) noteLaterSteps(ctx context.Context) {
-	started := slices.DeleteFunc(slices.Clone(c.results), func(r startResult) bool { return r.State != api.StartStarted && r.State != api.StartWaiting })
+	started := slices.DeleteFunc(slices.Clone(c.results), func(r StartResult) bool { return r.State != api.StartStarted && r.State != api.StartWaiting })
 	if len(started) == 0 {
 		return
 	}
-	chain, _ := c.client.Chain(ctx, c.job, time.Time{}) // only for the hint
-	next := stepsAfter(&chain, c.job)
+	chain, _ := c.Client.Chain(ctx, c.Job, time.Time{}) // only for the hint
+	next := stepsAfter(&chain, c.Job)
 	if len(next) == 0 {
 		return
 	}
-	names := namesText(lists.Map(next, func(s api.Step) string { return s.Name }), listedHosts)
+	names := Names(lists.Map(next, func(s api.Step) string { return s.Name }), ListedHosts)
 	if started[0].Firing.IsZero() {
-		c.warnf("this run of %s does not continue a round of its chain, so it does not start %s", c.job, names)
-		c.hintf("%s", continuationHint(&chain, c.job))
+		c.Warnf("this run of %s does not continue a round of its chain, so it does not start %s", c.Job, names)
+		c.Hintf("%s", continuationHint(&chain, c.Job))
 		return
 	}
-	c.hintf("further steps follow %s, beginning with %s, and this command does not wait for them", c.job, names)
-	c.hintf("%s shows their results%s", inRound(started[0].Firing, "show", c.job), textIf(len(started) > 1, "; change -at for the other rounds"))
+	c.Hintf("further steps follow %s, beginning with %s, and this command does not wait for them", c.Job, names)
+	c.Hintf("%s shows their results%s", inRound(started[0].Firing, "show", c.Job), If(len(started) > 1, "; change -at for the other rounds"))
 }
 
 // stepsAfter returns the steps that follow a job directly.
@@ -78,15 +78,15 @@ const (
 )
 
 // noteFailedRounds names the other recent rounds of a chain that "chain retry" could repair, newest first.
-func noteFailedRounds(ctx context.Context, c *command, chain *api.Chain) {
+func noteFailedRounds(ctx context.Context, c *Command, chain *api.Chain) {
 	failed := 0
 	for _, at := range chain.Rounds[:min(len(chain.Rounds), checkedRounds)] {
 		if at.Equal(chain.Firing.Time) {
 			continue
 		}
-		other, err := c.client.Chain(ctx, chain.Name, at.Time)
+		other, err := c.Client.Chain(ctx, chain.Name, at.Time)
 		if err != nil {
-			c.warnf("cannot check the other rounds: %v", err)
+			c.Warnf("cannot check the other rounds: %v", err)
 			break
 		}
 		steps := startingPoints(&other)
@@ -96,10 +96,10 @@ func noteFailedRounds(ctx context.Context, c *command, chain *api.Chain) {
 		}
 		failed++
 		if failed <= listedRounds {
-			c.hintf("another round has failed (%s %s): %s", steps[i].Name, steps[i].State, inRound(at, "retry", cmp.Or(chain.DAG, chain.Name)))
+			c.Hintf("another round has failed (%s %s): %s", steps[i].Name, steps[i].State, inRound(at, "retry", cmp.Or(chain.DAG, chain.Name)))
 		}
 	}
 	if failed > listedRounds {
-		c.hintf("%s not listed", count(failed-listedRounds, "older failed round"))
+		c.Hintf("%s not listed", Count(failed-listedRounds, "older failed round"))
 	}
 }

@@ -13,14 +13,14 @@ import (
 // chooseRoundNode points the client to the node of -node. follows says that the command will follow the round. In that
 // case, it returns an error if the round could not be followed, before anything has started.
 func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) {
-	if c.flags.given("node") && c.node == "" {
-		return usagef("-node is empty")
+	if c.Flags.Given("node") && c.node == "" {
+		return Usagef("-node is empty")
 	}
 	if c.node == api.OwnerNode { // A round starts on the owner by default.
 		c.node = ""
 	}
 	if c.node != "" {
-		if c.node, err = chooseNamedNode(ctx, c.command, c.node); err != nil {
+		if c.node, err = ChooseNamedNode(ctx, c.Command, c.node); err != nil {
 			return err
 		}
 	}
@@ -30,14 +30,14 @@ func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) 
 	case c.node != "" && c.node != cluster.NodeName:
 		c.roundNode = c.node
 		if follows {
-			_, err = fetchRound(ctx, c.command, c.roundNode, time.Time{})
+			_, err = fetchRound(ctx, c.Command, c.roundNode, time.Time{})
 		}
-	case c.node == "" && follows && !getsSharedJob(&knownHosts(&cluster)[0], &first):
-		refusal := usagef("each node has its own rounds of %s, and %s does not run it", c.job, cluster.NodeName)
+	case c.node == "" && follows && !GetsSharedJob(&KnownHosts(&cluster)[0], &first):
+		refusal := Usagef("each node has its own rounds of %s, and %s does not run it", c.Job, cluster.NodeName)
 		if nodes, err := matchingNodes(&cluster, first.Nodes); err == nil {
-			return refusal.withHint("choose a node with -node: %s", namesText(nodes, listedHosts))
+			return refusal.WithHint("choose a node with -node: %s", Names(nodes, ListedHosts))
 		}
-		return refusal.withHint("ask an agent that runs it with -address")
+		return refusal.WithHint("ask an agent that runs it with -address")
 	}
 	return err
 }
@@ -45,26 +45,26 @@ func (c *jobRun) chooseRoundNode(ctx context.Context, follows bool) (err error) 
 // firstJobOnEachNode returns the first job of the chain in the arguments, if each node of a cluster runs the chain by itself.
 // It ignores errors, because the start reports them.
 func (c *jobRun) firstJobOnEachNode(ctx context.Context) (cluster api.Cluster, first api.Job, ok bool) {
-	cluster, _ = c.client.Cluster(ctx)
+	cluster, _ = c.Client.Cluster(ctx)
 	if !cluster.Enabled {
 		return cluster, first, false
 	}
-	chain, err := c.client.Chain(ctx, c.job, time.Time{})
+	chain, err := c.Client.Chain(ctx, c.Job, time.Time{})
 	if err == nil {
-		first, err = c.client.Job(ctx, chain.Name)
+		first, err = c.Client.Job(ctx, chain.Name)
 	}
-	return cluster, first, err == nil && first.Host == "" && runsOnEachNode(&first)
+	return cluster, first, err == nil && first.Host == "" && RunsOnEachNode(&first)
 }
 
 // fetchRound returns a round of the chain in the arguments, from a node unless that is "".
-func fetchRound(ctx context.Context, c *command, node string, firing time.Time) (api.Chain, error) {
+func fetchRound(ctx context.Context, c *Command, node string, firing time.Time) (api.Chain, error) {
 	if node != "" {
-		return c.client.ChainOn(ctx, c.job, node, firing)
+		return c.Client.ChainOn(ctx, c.Job, node, firing)
 	}
-	return c.client.ChainWithArchive(ctx, c.job, firing)
+	return c.Client.ChainWithArchive(ctx, c.Job, firing)
 }
 
 // onRoundNode returns the words that a hint needs if its command must be given on a different node.
 func (f *roundFollower) onRoundNode() string {
-	return prefixed("on ", plain(f.node)) + textIf(f.node != "", ", ")
+	return Prefixed("on ", Plain(f.node)) + If(f.node != "", ", ")
 }

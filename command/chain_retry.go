@@ -12,8 +12,9 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-func chainRetryCommand(c *command) action {
-	c.describe("Repeat part of a round of a chain", "[options] JOB", `
+// ChainRetryCommand defines "yacron2 chain retry".
+func ChainRetryCommand(c *Command) Action {
+	c.Describe("Repeat part of a round of a chain", "[options] JOB", `
 Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
 chain, and all jobs after them. An unknown job may still be running on its node,
 so the command prints a warning and, on a terminal, asks for confirmation. It also
@@ -24,31 +25,31 @@ longer known, the command asks for it with -set.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
-	at := c.flags.bound("at", "Repeat the round that began at this `TIME`."+dateHelp)
+	at := c.Flags.Bound("at", "Repeat the round that began at this `TIME`."+DateHelp)
 	var from []string
-	c.flags.list(&from, "from", "Repeat this `JOB` and all jobs after it, even if they have succeeded or an earlier job has failed. Can be repeated.")
-	wait := c.flags.Bool("wait", false, "Follow the round until all its jobs have ended, as with chain run.")
-	set := c.flags.parameters("Set a parameter of the jobs at which the repeat begins, as `NAME=VALUE`. Can be repeated.")
+	c.Flags.List(&from, "from", "Repeat this `JOB` and all jobs after it, even if they have succeeded or an earlier job has failed. Can be repeated.")
+	wait := c.Flags.Bool("wait", false, "Follow the round until all its jobs have ended, as with chain run.")
+	set := c.Flags.Parameters("Set a parameter of the jobs at which the repeat begins, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		from = slices.DeleteFunc(from, func(name string) bool { return name == "" })
-		target := recordedRound
+		target := RecordedRound
 		if len(from) > 0 {
-			target = startableRound
+			target = StartableRound
 		}
-		round, err := resolveAt(ctx, c, *at, target)
+		round, err := ResolveAt(ctx, c, *at, target)
 		if err != nil {
 			return err
 		}
-		chain, err := c.client.ChainWithArchive(ctx, c.job, round)
+		chain, err := c.Client.ChainWithArchive(ctx, c.Job, round)
 		steps := startingPoints(&chain, from...)
 		unknown := slices.IndexFunc(from, func(name string) bool { return !hasJob(&chain, name) })
 		switch {
 		case err != nil:
 			return err
 		case chain.Firing.IsZero():
-			return failf("the chain has no round yet")
+			return Failf("the chain has no round yet")
 		case unknown >= 0:
-			return failf("%s is not a job of this chain", from[unknown])
+			return Failf("%s is not a job of this chain", from[unknown])
 		case len(steps) == 0:
 			if err := explainNoRetry(ctx, c, &chain); err != nil || !*wait {
 				return err
@@ -67,19 +68,19 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 			return err
 		}
 		defer noteFailedRounds(ctx, c, &chain)
-		code := exitOK
+		code := ExitOK
 		var names []string
 		for _, s := range steps {
 			if s.Approval {
-				code = c.report(failf("%s is an approval, and has no command to repeat", s.Name).withHint("%s continues the round",
+				code = c.Report(Failf("%s is an approval, and has no command to repeat", s.Name).WithHint("%s continues the round",
 					inRound(chain.Firing, "approve", s.Name, "-again")))
 			} else {
 				names = append(names, s.Name)
 			}
 		}
 		code = max(code, repeatJobs(ctx, c, chain.Firing.Time, names, values))
-		if code != exitOK || !*wait {
-			return exitCode(code)
+		if code != ExitOK || !*wait {
+			return ExitCode(code)
 		}
 		return followRound(ctx, c, "", chain.Firing, steps...)
 	}
@@ -88,7 +89,7 @@ known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 // confirmSecondCopy warns if a job that is about to be repeated may still be running. It checks the jobs in firsts
 // and the steps that depend on them. After such a warning on a terminal, it returns an error unless the user
 // confirms.
-func confirmSecondCopy(c *command, chain *api.Chain, firsts []api.Step) error {
+func confirmSecondCopy(c *Command, chain *api.Chain, firsts []api.Step) error {
 	repeated, risky := make(map[string]bool), false
 	for _, s := range firsts {
 		repeated[s.Name] = true
@@ -96,39 +97,39 @@ func confirmSecondCopy(c *command, chain *api.Chain, firsts []api.Step) error {
 	for _, s := range chain.Steps {
 		repeated[s.Name] = repeated[s.Name] || slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] })
 		if repeated[s.Name] && s.State == api.StepUnknown {
-			c.warnf("%s may still be running%s: its node does not answer, and repeating the job could start a second copy", s.Name, prefixed(" on ", s.Node))
+			c.Warnf("%s may still be running%s: its node does not answer, and repeating the job could start a second copy", s.Name, Prefixed(" on ", s.Node))
 			risky = true
 		}
 		continuesAfter := func(first api.Step) bool {
 			return first.State == api.StepMissed && !first.Approval && slices.Contains(first.After, s.Name)
 		}
 		if s.State == api.StepSkipped && slices.ContainsFunc(firsts, continuesAfter) {
-			c.warnf("the round continues without %s: if that job was renamed without renamedFrom, yacron2 runs shows its result under the old name", s.Name)
+			c.Warnf("the round continues without %s: if that job was renamed without renamedFrom, yacron2 runs shows its result under the old name", s.Name)
 		}
 	}
-	if !risky || !c.interactive() {
+	if !risky || !c.Interactive() {
 		return nil
 	}
-	if !c.agrees("Repeat it anyway?") {
-		return failf("nothing was repeated").withHint("check on that node that the process has ended")
+	if !c.Agrees("Repeat it anyway?") {
+		return Failf("nothing was repeated").WithHint("check on that node that the process has ended")
 	}
 	return nil
 }
 
 // repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job has values or is
 // refused. values is the result of valuesForRepeat.
-func repeatJobs(ctx context.Context, c *command, at time.Time, names []string, values map[string]map[string]string) (code int) {
+func repeatJobs(ctx context.Context, c *Command, at time.Time, names []string, values map[string]map[string]string) (code int) {
 	for i, name := range names {
-		c.job = name // for the messages
+		c.Job = name // for the messages
 		var start api.Start
 		var err error
 		if len(values) > 0 {
-			start, err = c.client.StartFiringWith(ctx, name, at, true, values[name])
+			start, err = c.Client.StartFiringWith(ctx, name, at, true, values[name])
 		} else {
-			start, err = c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
+			start, err = c.Client.RepeatJobs(ctx, at, name, names[i+1:]...)
 		}
-		if code = max(code, c.report(printRound(c, start, err))); start.Together {
-			c.printf("Also repeated, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
+		if code = max(code, c.Report(printRound(c, start, err))); start.Together {
+			c.Printf("Also repeated, unless disabled: %s.\n", Plain(strings.Join(names[i+1:], ", ")))
 			break
 		}
 		if err != nil && api.StatusOf(err) != http.StatusConflict || start.Code == api.StartUnconfirmed {
@@ -139,19 +140,19 @@ func repeatJobs(ctx context.Context, c *command, at time.Time, names []string, v
 }
 
 // explainNoRetry says why a round has nothing to repeat.
-func explainNoRetry(ctx context.Context, c *command, chain *api.Chain) error {
+func explainNoRetry(ctx context.Context, c *Command, chain *api.Chain) error {
 	if name, ok := stepIn(chain, ""); ok {
-		return failf("the agent has no record of %s in the round of %s", name, instantText(chain.Firing)).
-			withHint("yacron2 runs lists the records; -from JOB repeats a job that has none")
+		return Failf("the agent has no record of %s in the round of %s", name, Instant(chain.Firing)).
+			WithHint("yacron2 runs lists the records; -from JOB repeats a job that has none")
 	}
-	c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
+	c.Printf("No job of the round of %s has failed. -at selects another round.\n", Instant(chain.Firing))
 	if name, ok := stepIn(chain, api.StepRetrying); ok {
-		c.hintf("%s waits for a retry; %s starts it now", name, inRound(chain.Firing, "retry", name, "-from", name))
+		c.Hintf("%s waits for a retry; %s starts it now", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
 	// An earlier job may have succeeded after it counted as lost. But an edit may also have removed a failed job or a
 	// rejected approval from the chain, so the user must decide whether the step may run.
 	if name, ok := stepIn(chain, api.StepBlocked); ok {
-		c.hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
+		c.Hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
 	noteFailedRounds(ctx, c, chain)
 	return nil

@@ -19,18 +19,18 @@ type pastRounds struct {
 
 // runPastRounds runs the rounds that -at, or -from and -to, select.
 func (c *jobRun) runPastRounds(ctx context.Context) error {
-	chain, err := c.client.Chain(ctx, c.job, time.Time{})
+	chain, err := c.Client.Chain(ctx, c.Job, time.Time{})
 	if err != nil {
 		return err
 	}
 	p := pastRounds{c, firstJobs(&chain)}
-	if c.job != chain.DAG && !slices.ContainsFunc(p.firsts, func(s api.Step) bool { return s.Name == c.job }) {
-		return failf("%s is not a first job of its chain", c.job).withHint("start the chain at %s, or repeat the step with yacron2 chain retry -from", chain.Name)
+	if c.Job != chain.DAG && !slices.ContainsFunc(p.firsts, func(s api.Step) bool { return s.Name == c.Job }) {
+		return Failf("%s is not a first job of its chain", c.Job).WithHint("start the chain at %s, or repeat the step with yacron2 chain retry -from", chain.Name)
 	}
-	if err := cmp.Or(checkParameters(ctx, c.command, c.set, true), p.checkDeclared()); err != nil {
+	if err := cmp.Or(checkParameters(ctx, c.Command, c.set, true), p.checkDeclared()); err != nil {
 		return err
 	}
-	c.job = p.firsts[0].Name // All first jobs have the same schedule.
+	c.Job = p.firsts[0].Name // All first jobs have the same schedule.
 	if c.from.IsZero() {
 		return p.runAt(ctx)
 	}
@@ -46,7 +46,7 @@ func (p pastRounds) checkDeclared() error {
 		}
 	}
 	if len(unused) > 0 {
-		return failf("none of the jobs that start the chain has the parameter %s", slices.Sorted(maps.Keys(unused))[0])
+		return Failf("none of the jobs that start the chain has the parameter %s", slices.Sorted(maps.Keys(unused))[0])
 	}
 	return nil
 }
@@ -64,9 +64,9 @@ func (p pastRounds) valuesOf(first api.Step) map[string]string {
 
 // starterOf returns the "run" of a first job.
 func (p pastRounds) starterOf(first api.Step) *jobRun {
-	own := *p.command
-	own.job = first.Name
-	return &jobRun{command: &own, at: p.at, from: p.from, to: p.to, node: p.node, again: p.again, wait: p.wait, longest: p.longest, set: p.valuesOf(first)}
+	own := *p.Command
+	own.Job = first.Name
+	return &jobRun{Command: &own, at: p.at, from: p.from, to: p.to, node: p.node, again: p.again, wait: p.wait, longest: p.longest, set: p.valuesOf(first)}
 }
 
 func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) error {
@@ -80,7 +80,7 @@ func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) erro
 
 // runAt runs the round of -at.
 func (p pastRounds) runAt(ctx context.Context) error {
-	firing, err := resolveAt(ctx, p.command, *p.at, anyFiring)
+	firing, err := ResolveAt(ctx, p.Command, *p.at, AnyFiring)
 	if err != nil {
 		return err
 	}
@@ -99,43 +99,43 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 	if err := p.checkRepeats(ctx, firings...); err != nil {
 		return err
 	}
-	code := exitOK
+	code := ExitOK
 	var passedOver []time.Time
 	for i, firing := range firings {
-		p.printf("[%d/%d] %s\n", i+1, len(firings), instantText(api.At(firing)))
+		p.Printf("[%d/%d] %s\n", i+1, len(firings), Instant(api.At(firing)))
 		switch err := p.runRound(ctx, firing, true); {
 		case !hasRun(err):
-			code = max(code, p.report(err))
+			code = max(code, p.Report(err))
 		case p.hasFailed(ctx, firing):
-			p.printf("The round has run without success, and is not repeated.\n")
+			p.Printf("The round has run without success, and is not repeated.\n")
 			passedOver = append(passedOver, firing)
 		default:
-			p.printf("The round has run.\n")
+			p.Printf("The round has run.\n")
 		}
 	}
 	if len(passedOver) > 0 {
 		return p.adviseRepair(passedOver)
 	}
-	return exitCode(code)
+	return ExitCode(code)
 }
 
 // hasFailed reports whether the agent shows a round that has stopped with work undone.
 func (p pastRounds) hasFailed(ctx context.Context, firing time.Time) bool {
-	round, _ := fetchRound(ctx, p.command, p.roundNode, firing) // Without an answer, nothing is known to have failed.
+	round, _ := fetchRound(ctx, p.Command, p.roundNode, firing) // Without an answer, nothing is known to have failed.
 	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.Stopped || needsRepeat(&s) })
 }
 
 func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
-	before, _ := fetchRound(ctx, p.command, p.roundNode, firing) // the start reports errors
+	before, _ := fetchRound(ctx, p.Command, p.roundNode, firing) // the start reports errors
 	if p.wouldStartPartly(&before) {
-		return failf("the round of %s has several first jobs and no records, so it starts only with -again", instantText(api.At(firing))).
-			withHint("yacron2 runs shows whether the jobs have run")
+		return Failf("the round of %s has several first jobs and no records, so it starts only with -again", Instant(api.At(firing))).
+			WithHint("yacron2 runs shows whether the jobs have run")
 	}
 	if err := p.startRound(ctx, firing); err != nil || !wait {
 		return err
 	}
 	began := p.Now()
-	err := followRound(ctx, p.command, p.roundNode, api.At(firing), firstJobs(&before)...)
+	err := followRound(ctx, p.Command, p.roundNode, api.At(firing), firstJobs(&before)...)
 	p.longest = max(p.longest, p.Now().Sub(began))
 	return err
 }
@@ -151,7 +151,7 @@ func (p pastRounds) wouldStartPartly(round *api.Chain) bool {
 func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 	if p.again && len(p.firsts) > 1 && len(p.set) == 0 { // One request keeps a step that joins them from running twice.
 		names := lists.Map(p.firsts, func(s api.Step) string { return s.Name })
-		return failedIf(repeatJobs(ctx, p.command, firing, names, nil) != exitOK)
+		return FailedIf(repeatJobs(ctx, p.Command, firing, names, nil) != ExitOK)
 	}
 	var refusals []error
 	for _, first := range p.firsts {
@@ -159,7 +159,7 @@ func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 		start, err := starter.startUnlessForbidden(ctx, firing)
 		if hasRun(err) {
 			refusals = append(refusals, err)
-		} else if err := printRound(starter.command, start, err); err != nil {
+		} else if err := printRound(starter.Command, start, err); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ func isInProgress(s api.Step) bool { return s.State != "" && !hasEnded(s) }
 
 // roundFollower prints the progress of one round.
 type roundFollower struct {
-	*command
+	*Command
 	node     string // whose round it is, if that is not the connected node
 	firing   api.Instant
 	previous map[string]api.Step // the agent's previous answer, by job
@@ -43,8 +43,8 @@ type roundFollower struct {
 // followRound prints the progress of a round until all its jobs have ended. It returns an error unless the round has
 // succeeded. replaced has the earlier state of the jobs that the caller has just started. The agent may show that state a
 // little longer, if a different node runs them.
-func followRound(ctx context.Context, c *command, node string, firing api.Instant, replaced ...api.Step) error {
-	f := roundFollower{command: c, node: node, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
+func followRound(ctx context.Context, c *Command, node string, firing api.Instant, replaced ...api.Step) error {
+	f := roundFollower{Command: c, node: node, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
 	for lastKnown := c.Now(); ; {
 		chain, err := f.fetch(ctx)
 		switch {
@@ -53,8 +53,8 @@ func followRound(ctx context.Context, c *command, node string, firing api.Instan
 			if ended := f.update(chain.Steps); ended {
 				return f.result(&chain)
 			}
-		case !mayRecover(err) || c.Now().Sub(lastKnown) > roundPatience:
-			return c.explain(err).withHint("the round may still be running: %s%s shows it", f.onRoundNode(), inRound(firing, "show", c.job))
+		case !MayRecover(err) || c.Now().Sub(lastKnown) > roundPatience:
+			return c.Explain(err).WithHint("the round may still be running: %s%s shows it", f.onRoundNode(), inRound(firing, "show", c.Job))
 		}
 		if err := timing.Sleep(ctx, roundPollInterval); err != nil {
 			return err
@@ -66,7 +66,7 @@ var errRoundNotKnown = errors.New("the agent lacks the records of the round")
 
 // fetch returns the round. It returns errRoundNotKnown if the agent cannot tell whether the round has ended.
 func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
-	chain, err := fetchRound(ctx, f.command, f.node, f.firing.Time)
+	chain, err := fetchRound(ctx, f.Command, f.node, f.firing.Time)
 	_, lacksRecords := stepIn(&chain, "")
 	if lacksRecords && !slices.ContainsFunc(chain.Steps, isInProgress) {
 		return chain, errRoundNotKnown
@@ -122,11 +122,11 @@ func (f *roundFollower) printOnce(s api.Step) {
 	f.printed[key] = true
 	line := s.Name + " " + s.State
 	if hasEnded(s) && s.Run != nil && !s.Approval {
-		line += prefixed(" on ", s.Node) + prefixed(", took ", secondsText(s.Run.Duration))
+		line += Prefixed(" on ", s.Node) + Prefixed(", took ", Seconds(s.Run.Duration))
 	}
-	f.printf("%s\n", plain(line+prefixed(": ", s.Reason)))
+	f.Printf("%s\n", Plain(line+Prefixed(": ", s.Reason)))
 	if s.Approval && s.State == api.StepWaiting {
-		f.hintf("%s%s continues the round", f.onRoundNode(), inRound(f.firing, "approve", s.Name))
+		f.Hintf("%s%s continues the round", f.onRoundNode(), inRound(f.firing, "approve", s.Name))
 	}
 }
 
@@ -134,15 +134,15 @@ func (f *roundFollower) printOnce(s api.Step) {
 func (f *roundFollower) result(chain *api.Chain) error {
 	i := slices.IndexFunc(chain.Steps, endedBadly)
 	if i < 0 {
-		f.printf("The round of %s %s.\n", instantText(f.firing), plain(goodEndText(chain)))
+		f.Printf("The round of %s %s.\n", Instant(f.firing), Plain(goodEndText(chain)))
 		return nil
 	}
 	step := chain.Steps[i]
-	repair := inRound(f.firing, "retry", f.job)
+	repair := inRound(f.firing, "retry", f.Job)
 	if step.Approval {
 		repair = inRound(f.firing, "approve", step.Name, "-again")
 	}
-	return failf("the round of %s did not succeed: %s %s", instantText(f.firing), step.Name, step.State).withHint("%s%s continues it", f.onRoundNode(), repair)
+	return Failf("the round of %s did not succeed: %s %s", Instant(f.firing), step.Name, step.State).WithHint("%s%s continues it", f.onRoundNode(), repair)
 }
 
 // goodEndText describes the end of a round in which no job has failed.

@@ -22,10 +22,10 @@ func TestOwnerTokenIsTheDefault(t *testing.T) {
 	go server.Serve(listener)
 	defer server.Close()
 	testutil.Must(t, os.WriteFile(socket+".token", []byte("owner_secret\n"), 0o600))
-	env := map[string]string{envAddress: "unix://" + socket}
-	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer owner_secret"})
-	env[envToken] = "other"
-	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer other"})
+	env := map[string]string{EnvAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer owner_secret"})
+	env[EnvToken] = "other"
+	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer other"})
 }
 
 // The agent loads its first token by itself, between the start of the command and its request.
@@ -45,7 +45,7 @@ func TestReloadFindsANewOwnerToken(t *testing.T) {
 	})}
 	go server.Serve(listener)
 	defer server.Close()
-	env := map[string]string{envAddress: "unix://" + socket}
-	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer owner_secret"})
-	run(t, env, "reload", "-token", "").expect(t, exitFailed, nil, []string{"the agent requires a token"})
+	env := map[string]string{EnvAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer owner_secret"})
+	run(t, env, "reload", "-token", "").expect(t, ExitFailed, nil, []string{"the agent requires a token"})
 }

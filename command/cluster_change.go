@@ -22,10 +22,10 @@ func changeError(err error) error {
 	case !ok:
 		return err
 	case response.StatusCode == http.StatusForbidden:
-		return failf("changing members needs the scope admin").
-			withHint("use a token with the admin scope; or connect to a unix:// address in web.listen as root or as the agent's account, without a token")
+		return Failf("changing members needs the scope admin").
+			WithHint("use a token with the admin scope; or connect to a unix:// address in web.listen as root or as the agent's account, without a token")
 	case response.StatusCode == http.StatusConflict, response.StatusCode == http.StatusServiceUnavailable:
-		return failf("%s", response.Message())
+		return Failf("%s", response.Message())
 	}
 	return err
 }
@@ -33,12 +33,13 @@ func changeError(err error) error {
 // warnBehind warns about the members that were not reached, and so still accept the old key of the named node.
 func warnBehind(e Env, behind []string, name string) {
 	if len(behind) > 0 {
-		e.warnf("these nodes were not reached, and will accept the old key of %s until another member updates them: %s", name, strings.Join(behind, ", "))
+		e.Warnf("these nodes were not reached, and will accept the old key of %s until another member updates them: %s", name, strings.Join(behind, ", "))
 	}
 }
 
-func clusterRemoveCommand(c *command) action {
-	c.describe("Remove a node from the cluster", "[options] NAME", `
+// RemoveCommand defines "yacron2 cluster remove".
+func RemoveCommand(c *Command) Action {
+	c.Describe("Remove a node from the cluster", "[options] NAME", `
 Removes a running or dead node, and revokes its key. A removed node no longer
 starts Leader or PreferLeader jobs, and a removed worker starts only its own
 host's jobs. Running jobs continue, but the cluster records them as lost, so use
@@ -48,24 +49,25 @@ The change is refused unless a majority of the remaining nodes is reachable.
 
 With a lease backend, the command abandons the runs of a dead node, which frees
 their slots and unblocks their chains. A node that is still running rejoins.`+adminHelp)
-	force := c.flags.Bool("force", false, "Allow the removal of one of three voters. The cluster then has a single voter until a third node joins.")
+	force := c.Flags.Bool("force", false, "Allow the removal of one of three voters. The cluster then has a single voter until a third node joins.")
 	return func(ctx context.Context) error {
-		if len(c.args) == 0 {
-			return usagef("the name of a node is required")
+		if len(c.Args) == 0 {
+			return Usagef("the name of a node is required")
 		}
-		removal, err := c.client.Remove(ctx, api.RemoveRequest{Name: c.args[0], Force: *force})
-		return c.show(removal, changeError(err), func() {
-			c.printf("%s is removed.\n", plain(c.args[0]))
-			warnBehind(c.Env, removal.Behind, c.args[0])
+		removal, err := c.Client.Remove(ctx, api.RemoveRequest{Name: c.Args[0], Force: *force})
+		return c.Show(removal, changeError(err), func() {
+			c.Printf("%s is removed.\n", Plain(c.Args[0]))
+			warnBehind(c.Env, removal.Behind, c.Args[0])
 			for _, pattern := range removal.Invitations {
-				c.warnf("the node can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shell.Join(pattern))
+				c.Warnf("the node can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shell.Join(pattern))
 			}
 		})
 	}
 }
 
-func clusterLeaveCommand(c *command) action {
-	c.describe("Take this worker out of its cluster", "[options]", `
+// LeaveCommand defines "yacron2 cluster leave".
+func LeaveCommand(c *Command) Action {
+	c.Describe("Take this worker out of its cluster", "[options]", `
 The connected worker stops starting the cluster's jobs. The command waits for
 the runs of those jobs to end, and then asks the voters to remove the worker.
 The host's own jobs continue to run.
@@ -74,24 +76,25 @@ If the command is interrupted, run it again to finish leaving, or restart the
 agent to remain a member.`+adminHelp)
 	return func(ctx context.Context) error {
 		for shown := ""; ; {
-			departure, err := c.client.Leave(ctx) // The agent waits before it answers.
+			departure, err := c.Client.Leave(ctx) // The agent waits before it answers.
 			if err != nil {
 				return changeError(err)
 			}
 			if departure.Left {
-				c.printf("This node has left its cluster, and runs only its own jobs.\n")
+				c.Printf("This node has left its cluster, and runs only its own jobs.\n")
 				return nil
 			}
 			if running := strings.Join(departure.Running, ", "); running != "" && running != shown {
-				c.hintf("waiting for the runs of %s", plain(running))
+				c.Hintf("waiting for the runs of %s", Plain(running))
 				shown = running
 			}
 		}
 	}
 }
 
-func clusterRecoverCommand(c *command) action {
-	c.describe("Continue after a majority of the nodes is lost for good", "[options]", `
+// RecoverCommand defines "yacron2 cluster recover".
+func RecoverCommand(c *Command) Action {
+	c.Describe("Continue after a majority of the nodes is lost for good", "[options]", `
 Removes all members that the connected agent cannot reach, even if they are the
 majority, and continues with the others. Start all surviving agents first, and
 run this on one of them. It shows both lists and asks before it changes anything.
@@ -99,24 +102,24 @@ Confined workers stay members. All invitations are revoked.
 
 The lost nodes must stay down. If they still run, both groups start Leader jobs.
 Earlier firings without a record count as "may have run", and are not started.`+adminHelp)
-	yes := c.flags.Bool("yes", false, "Do not ask.")
+	yes := c.Flags.Bool("yes", false, "Do not ask.")
 	return func(ctx context.Context) error {
-		plan, err := c.client.Recover(ctx, api.RecoverRequest{})
+		plan, err := c.Client.Recover(ctx, api.RecoverRequest{})
 		if err != nil {
 			return changeError(err)
 		}
-		c.notef("Continuing with: %s", strings.Join(plan.Survivors, ", "))
-		c.notef("Removing:        %s", strings.Join(plan.Lost, ", "))
-		c.notef("If the removed nodes are only cut off by a network fault and are still running, Leader jobs will run twice.")
-		c.notef("Earlier firings without a record will count as \"may have run\", and will not be started.")
+		c.Notef("Continuing with: %s", strings.Join(plan.Survivors, ", "))
+		c.Notef("Removing:        %s", strings.Join(plan.Lost, ", "))
+		c.Notef("If the removed nodes are only cut off by a network fault and are still running, Leader jobs will run twice.")
+		c.Notef("Earlier firings without a record will count as \"may have run\", and will not be started.")
 		if !*yes {
-			if answer, _ := c.ask("Are these nodes down for good? Type yes to continue:\n"); answer != "yes" {
-				return failf("not confirmed: nothing was changed")
+			if answer, _ := c.Ask("Are these nodes down for good? Type yes to continue:\n"); answer != "yes" {
+				return Failf("not confirmed: nothing was changed")
 			}
 		}
-		done, err := c.client.Recover(ctx, api.RecoverRequest{Keep: plan.Survivors})
-		return c.show(done, changeError(err), func() {
-			c.printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", plain(strings.Join(done.Survivors, ", ")))
+		done, err := c.Client.Recover(ctx, api.RecoverRequest{Keep: plan.Survivors})
+		return c.Show(done, changeError(err), func() {
+			c.Printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", Plain(strings.Join(done.Survivors, ", ")))
 		})
 	}
 }

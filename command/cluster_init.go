@@ -6,8 +6,9 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 )
 
-func clusterInitCommand(c *command) action {
-	c.describe("Make this node the first of a new cluster", "[options]", `
+// InitCommand defines "yacron2 cluster init".
+func InitCommand(c *Command) Action {
+	c.Describe("Make this node the first of a new cluster", "[options]", `
 Creates a key and a member list in dataDir, and writes a cluster section into the
 configuration directory. A running agent loads it, and keeps its jobs and its
 history. Then add nodes with "yacron2 cluster invite".
@@ -16,21 +17,21 @@ The command first listens for a few seconds, and fails if an existing cluster
 tries to reach a member at this address, as it does after a reinstallation.`)
 	s := nodeSetupFlags(c)
 	var signers []string
-	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
-	force := c.flags.Bool("force", false, "Skip the check for an existing cluster. If this host belongs to a cluster, jobs can run twice.")
+	c.Flags.List(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
+	force := c.Flags.Bool("force", false, "Skip the check for an existing cluster. If this host belongs to a cluster, jobs can run twice.")
 	return func(ctx context.Context) error {
 		if err := s.prepare(c); err != nil {
 			return err
 		}
 		switch id := s.identity; {
 		case id.IsMember() && s.cfg.Cluster != nil && s.ifNeeded:
-			c.printf(nothingNeeded)
+			c.Printf(nothingNeeded)
 			return nil
 		case id.IsMember() && (s.cfg.Cluster != nil || id.Roster.Version > 1): // otherwise an init was interrupted
 			return s.alreadyMember()
 		case s.cfg.Cluster != nil:
-			return failf("the configuration already has a cluster section").
-				withHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
+			return Failf("the configuration already has a cluster section").
+				WithHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
 		}
 		if err := s.readSigners(signers); err != nil {
 			return err
@@ -46,18 +47,18 @@ tries to reach a member at this address, as it does after a reinstallation.`)
 			return err
 		}
 		s.applyID = id.Roster.ID
-		c.printf("Created a cluster with the node %s at %s.\n", plain(s.name), plain(s.advertise))
+		c.Printf("Created a cluster with the node %s at %s.\n", Plain(s.name), Plain(s.advertise))
 		if err := s.finish(c, ""); err != nil {
 			return err
 		}
-		c.printf("Then run yacron2 cluster invite NAME here for each additional node. A cluster of three nodes tolerates the loss of one node.\n")
+		c.Printf("Then run yacron2 cluster invite NAME here for each additional node. A cluster of three nodes tolerates the loss of one node.\n")
 		return nil
 	}
 }
 
 // checkPort checks that the node can listen for other nodes. Unless force is set, it also checks that no existing
 // cluster expects a member at this address.
-func (s *nodeSetup) checkPort(ctx context.Context, c *command, force bool) error {
+func (s *nodeSetup) checkPort(ctx context.Context, c *Command, force bool) error {
 	port, err := s.bind()
 	if err != nil {
 		return err
@@ -66,12 +67,12 @@ func (s *nodeSetup) checkPort(ctx context.Context, c *command, force bool) error
 		return port.Close()
 	}
 	if c.Terminal(c.Stderr) {
-		c.notef("Listening for %v, to check that this host does not belong to an existing cluster.", roster.CallerWait)
+		c.Notef("Listening for %v, to check that this host does not belong to an existing cluster.", roster.CallerWait)
 	}
 	caller, err := roster.AwaitCaller(ctx, port)
 	if caller == "" {
 		return err
 	}
-	return failf("the agent at %s expects a member of its cluster at this address: a second cluster would run every job twice", caller).
-		withHint("%s; if all voters are lost, stop the remaining workers first; to create a new cluster anyway, use -force", s.howToRejoin())
+	return Failf("the agent at %s expects a member of its cluster at this address: a second cluster would run every job twice", caller).
+		WithHint("%s; if all voters are lost, stop the remaining workers first; to create a new cluster anyway, use -force", s.howToRejoin())
 }

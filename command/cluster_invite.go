@@ -15,8 +15,9 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-func clusterInviteCommand(c *command) action {
-	c.describe("Print a token that lets a node join the cluster", "[options] NAME", `
+// InviteCommand defines "yacron2 cluster invite".
+func InviteCommand(c *Command) Action {
+	c.Describe("Print a token that lets a node join the cluster", "[options] NAME", `
 Prints a token for "yacron2 cluster join", and nothing else, on standard output.
 It works once, and only for a node of that name. Keep it secret until then. A new
 token for a name replaces the earlier one.
@@ -24,49 +25,49 @@ token for a name replaces the earlier one.
 With -reusable, NAME is a pattern such as 'web*', and the token works until it
 expires or is revoked.`+adminHelp)
 	request := inviteFlags(c)
-	list := c.flags.Bool("list", false, "List the open invitations instead.")
-	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
-	c.formatFlag()
+	list := c.Flags.Bool("list", false, "List the open invitations instead.")
+	revoke := c.Flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
 		q := request()
 		switch term := firstTerm(q); {
-		case *list && (*revoke || q.Replace || len(c.args) > 0):
-			return usagef("-list takes no name, -replace or -revoke")
+		case *list && (*revoke || q.Replace || len(c.Args) > 0):
+			return Usagef("-list takes no name, -replace or -revoke")
 		case term != "" && (*list || *revoke):
-			return usagef("%s cannot be combined with -list or -revoke", term)
+			return Usagef("%s cannot be combined with -list or -revoke", term)
 		case *list:
 			return listInvitations(ctx, c)
-		case len(c.args) == 0:
-			return usagef("the name of a node is required")
+		case len(c.Args) == 0:
+			return Usagef("the name of a node is required")
 		case *revoke && q.Replace:
-			return usagef("-revoke cannot be combined with -replace")
+			return Usagef("-revoke cannot be combined with -replace")
 		case *revoke:
-			return c.show(struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func() {
-				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
+			return c.Show(struct{}{}, changeError(c.Client.Revoke(ctx, c.Args[0])), func() {
+				c.Printf("The invitation for %s is revoked.\n", Plain(c.Args[0]))
 			})
 		}
-		q.Name = c.args[0]
+		q.Name = c.Args[0]
 		return invite(ctx, c, q)
 	}
 }
 
 // inviteFlags adds the options of a new invitation. The returned function builds the request from the parsed options.
-func inviteFlags(c *command) func() api.InviteRequest {
+func inviteFlags(c *Command) func() api.InviteRequest {
 	var q api.InviteRequest
 	var removeAfter time.Duration
 	ttl := time.Hour
-	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
-	c.flags.BoolVar(&q.Replace, "replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
-	c.flags.BoolVar(&q.IfNeeded, "if-needed", false, "If NAME is already a member, change nothing, and print a token with which \"cluster join\" succeeds only on that member.")
-	c.flags.BoolVar(&q.Worker, "worker", false, "Add the node as a worker, which does not vote. A worker runs a Leader or PreferLeader job only if the job's nodes setting selects it.")
-	c.flags.BoolVar(&q.Confined, "confined", false, "Add a confined worker: a less trusted node that can affect only the jobs assigned to it. It needs no open port. Jobs can select it only by the tags given in -tags.")
-	c.flags.commas("tags", "`TAGS` of the node in the member list, separated by commas.", func(tag string) error {
+	c.Flags.Lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
+	c.Flags.BoolVar(&q.Replace, "replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
+	c.Flags.BoolVar(&q.IfNeeded, "if-needed", false, "If NAME is already a member, change nothing, and print a token with which \"cluster join\" succeeds only on that member.")
+	c.Flags.BoolVar(&q.Worker, "worker", false, "Add the node as a worker, which does not vote. A worker runs a Leader or PreferLeader job only if the job's nodes setting selects it.")
+	c.Flags.BoolVar(&q.Confined, "confined", false, "Add a confined worker: a less trusted node that can affect only the jobs assigned to it. It needs no open port. Jobs can select it only by the tags given in -tags.")
+	c.Flags.Commas("tags", "`TAGS` of the node in the member list, separated by commas.", func(tag string) error {
 		q.Tags = append(q.Tags, tag)
 		return nil
 	})
-	c.flags.BoolVar(&q.Reusable, "reusable", false, "Create a token for any node whose name matches the pattern NAME (* matches any text, ? one character). Needs -confined.")
-	c.flags.IntVar(&q.Max, "max", 0, "`NUMBER` of members that a reusable token admits at a time. The default is "+strconv.Itoa(roster.DefaultMax)+".")
-	c.flags.lifetime(&removeAfter, roster.MaxRemoveAfter, "remove-after", "Remove the worker automatically after it has been unreachable for this `DURATION`.")
+	c.Flags.BoolVar(&q.Reusable, "reusable", false, "Create a token for any node whose name matches the pattern NAME (* matches any text, ? one character). Needs -confined.")
+	c.Flags.IntVar(&q.Max, "max", 0, "`NUMBER` of members that a reusable token admits at a time. The default is "+strconv.Itoa(roster.DefaultMax)+".")
+	c.Flags.Lifetime(&removeAfter, roster.MaxRemoveAfter, "remove-after", "Remove the worker automatically after it has been unreachable for this `DURATION`.")
 	return func() api.InviteRequest {
 		q.TTL = ttl.Seconds()
 		q.RemoveAfter = removeAfter.Seconds()
@@ -77,56 +78,56 @@ func inviteFlags(c *command) func() api.InviteRequest {
 // firstTerm returns the name of the first option set in q that describes a new invitation, or "" if none is set.
 func firstTerm(q api.InviteRequest) string {
 	return cmp.Or(
-		textIf(q.IfNeeded, "-if-needed"),
-		textIf(q.Worker, "-worker"),
-		textIf(q.Confined, "-confined"),
-		textIf(len(q.Tags) > 0, "-tags"),
-		textIf(q.Reusable, "-reusable"),
-		textIf(q.Max != 0, "-max"),
-		textIf(q.RemoveAfter > 0, "-remove-after"),
+		If(q.IfNeeded, "-if-needed"),
+		If(q.Worker, "-worker"),
+		If(q.Confined, "-confined"),
+		If(len(q.Tags) > 0, "-tags"),
+		If(q.Reusable, "-reusable"),
+		If(q.Max != 0, "-max"),
+		If(q.RemoveAfter > 0, "-remove-after"),
 	)
 }
 
-func invite(ctx context.Context, c *command, q api.InviteRequest) error {
+func invite(ctx context.Context, c *Command, q api.InviteRequest) error {
 	switch {
 	case q.IfNeeded && (q.Replace || q.Reusable):
-		return usagef("-if-needed cannot be combined with -replace or -reusable")
+		return Usagef("-if-needed cannot be combined with -replace or -reusable")
 	case q.Reusable && !q.Confined:
-		return usagef("-reusable needs -confined")
-	case c.flags.given("max") && (!q.Reusable || q.Max < 1):
-		return usagef("-max needs -reusable, and must be at least 1")
+		return Usagef("-reusable needs -confined")
+	case c.Flags.Given("max") && (!q.Reusable || q.Max < 1):
+		return Usagef("-max needs -reusable, and must be at least 1")
 	case q.Confined && !q.Reusable && strings.ContainsAny(q.Name, "*?"):
-		return usagef("a pattern needs -reusable")
+		return Usagef("a pattern needs -reusable")
 	}
-	i, err := c.client.Invite(ctx, q)
-	return c.show(i, changeError(err), func() {
-		c.printf("%s\n", plain(i.Token))
+	i, err := c.Client.Invite(ctx, q)
+	return c.Show(i, changeError(err), func() {
+		c.Printf("%s\n", Plain(i.Token))
 		warnBehind(c.Env, i.Behind, i.Name)
 		if isPipe(c.Stdout) {
 			return // The token goes to a program, usually "cluster join" itself.
 		}
 		if i.Member {
-			c.notef("%s is already a member. Nothing was changed.", i.Name)
+			c.Notef("%s is already a member. Nothing was changed.", i.Name)
 			return
 		}
 		if i.Reusable {
-			c.notef("On each new node, before %s: yacron2 cluster join -if-needed TOKEN", instantText(i.Expires))
+			c.Notef("On each new node, before %s: yacron2 cluster join -if-needed TOKEN", Instant(i.Expires))
 			return
 		}
-		advertise := textIf(!i.Confined, " -advertise HOST:PORT")
-		c.notef("On the new node, before %s: yacron2 cluster join -name %s%s TOKEN", instantText(i.Expires), shell.Join(i.Name), advertise)
+		advertise := If(!i.Confined, " -advertise HOST:PORT")
+		c.Notef("On the new node, before %s: yacron2 cluster join -name %s%s TOKEN", Instant(i.Expires), shell.Join(i.Name), advertise)
 	})
 }
 
-func listInvitations(ctx context.Context, c *command) error {
-	open, err := c.client.Invitations(ctx)
-	return c.show(open, changeError(err), func() {
+func listInvitations(ctx context.Context, c *Command) error {
+	open, err := c.Client.Invitations(ctx)
+	return c.Show(open, changeError(err), func() {
 		if len(open) == 0 {
-			c.printTable(nil, nil, "No invitation is open.")
+			c.PrintTable(nil, nil, "No invitation is open.")
 			return
 		}
-		row := func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires), invitationOptions(i)} }
-		c.table([]string{"NAME", "EXPIRES", "OPTIONS"}, lists.Map(open, row), "OPTIONS")
+		row := func(i api.Invitation) []string { return []string{i.Name, Instant(i.Expires), InvitationOptions(i)} }
+		c.Table([]string{"NAME", "EXPIRES", "OPTIONS"}, lists.Map(open, row), "OPTIONS")
 	})
 }
 

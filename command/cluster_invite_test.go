@@ -13,7 +13,7 @@ import (
 func TestInviteOmitsInstructionsInAPipe(t *testing.T) {
 	address := serve(t, map[string]any{"/cluster/invite": api.Invitation{Name: "b", Token: "the-token"}})
 	args := []string{"cluster", "invite", "-address", address, "b"}
-	run(t, nil, args...).expect(t, exitOK, []string{"the-token\n"}, []string{"yacron2 cluster join -name b"})
+	run(t, nil, args...).expect(t, ExitOK, []string{"the-token\n"}, []string{"yacron2 cluster join -name b"})
 
 	reader, writer, err := os.Pipe()
 	testutil.Must(t, err)
@@ -25,5 +25,5 @@ func TestInviteOmitsInstructionsInAPipe(t *testing.T) {
 	writer.Close()
 	stdout, err := io.ReadAll(reader)
 	testutil.Must(t, err)
-	result{code, string(stdout), stderr.String()}.expect(t, exitOK, []string{"the-token\n"}, nil)
+	result{code, string(stdout), stderr.String()}.expect(t, ExitOK, []string{"the-token\n"}, nil)
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-func clusterJoinCommand(c *command) action {
-	c.describe("Join a cluster with a token", "[options] TOKEN", `
+// JoinCommand defines "yacron2 cluster join".
+func JoinCommand(c *Command) Action {
+	c.Describe("Join a cluster with a token", "[options] TOKEN", `
 Joins a cluster with a token from "yacron2 cluster invite". Pass - instead of
 the token to read it from standard input, so other accounts cannot see it.
 
@@ -39,7 +40,7 @@ a member, and joins again if it was removed.`)
 			return err
 		}
 		if token.Confined && (s.advertise != "" || s.listen != "") {
-			return usagef("the token is for a confined worker, which does not accept connections: omit -advertise and -listen")
+			return Usagef("the token is for a confined worker, which does not accept connections: omit -advertise and -listen")
 		}
 		s.confined = token.Confined
 		s.applies = token.Signers != ""
@@ -68,23 +69,23 @@ a member, and joins again if it was removed.`)
 		if err != nil {
 			return err
 		}
-		c.printf("Joined the cluster. Its members: %s.\n", plain(admitted.Roster.String()))
+		c.Printf("Joined the cluster. Its members: %s.\n", Plain(admitted.Roster.String()))
 		if len(admitted.Unchecked) > 0 && !s.confined {
-			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
+			c.Warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
 		}
 		s.signers = admitted.Signers
 		if err := s.finish(c, admitted.Distribution); err != nil {
 			return err
 		}
 		s.printRole(ctx, c, admitted)
-		c.printf("\nCheck the result with yacron2 members.\n")
+		c.Printf("\nCheck the result with yacron2 members.\n")
 		return nil
 	}
 }
 
 // checkMembership reports whether the node is a member that need not join. It asks the voters, because a node that was
 // down does not know of its removal.
-func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *roster.Token) (done bool, err error) {
+func (s *nodeSetup) checkMembership(ctx context.Context, c *Command, token *roster.Token) (done bool, err error) {
 	id := s.identity
 	if !id.IsMember() {
 		return false, nil
@@ -108,20 +109,20 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 	case recognition == roster.OtherCluster && sharedVoter != "":
 		return false, secondCluster(sharedVoter)
 	case configured && unconfirmed && token.FindVoters(ctx, id):
-		c.printf("This node is still a member, and has updated its list of voters: %s.\n", plain(id.Roster.String()))
+		c.Printf("This node is still a member, and has updated its list of voters: %s.\n", Plain(id.Roster.String()))
 		return true, s.save(id)
 	case configured && s.ifNeeded:
 		if recognition == roster.OtherCluster {
-			c.warnf("the token is for a different cluster, which this node has not joined")
+			c.Warnf("the token is for a different cluster, which this node has not joined")
 		} else if unconfirmed {
-			c.warnf("no other voter has confirmed that this node is still a member")
+			c.Warnf("no other voter has confirmed that this node is still a member")
 		}
-		c.printf(nothingNeeded)
+		c.Printf(nothingNeeded)
 		return true, nil
 	case !token.Resumes(id), id.Name != s.name:
 		return false, s.alreadyMember()
 	case configured:
-		c.printf("This node has already joined with this token.\n")
+		c.Printf("This node has already joined with this token.\n")
 		return true, nil
 	}
 	return false, nil // An earlier join was interrupted.
@@ -130,21 +131,21 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 // lostCluster is the error for a member whose voters are gone, and whose token is for a different cluster. The node
 // does not move by itself, because its own cluster may only be down.
 func (s *nodeSetup) lostCluster() error {
-	return failf("the token is for a different cluster, and no voter of this node's own cluster answers (members: %s)", s.identity.Roster).
-		withHint("if the cluster was rebuilt, stop the agent, move the dataDir %s aside, %sand run this command again",
-			s.dataDir, textIf(s.cfg.Apply != nil, "remove the apply section from the configuration, "))
+	return Failf("the token is for a different cluster, and no voter of this node's own cluster answers (members: %s)", s.identity.Roster).
+		WithHint("if the cluster was rebuilt, stop the agent, move the dataDir %s aside, %sand run this command again",
+			s.dataDir, If(s.cfg.Apply != nil, "remove the apply section from the configuration, "))
 }
 
 // secondCluster is the error for a token from a different cluster that has the name or the address of a voter.
 func secondCluster(voter string) error {
-	return failf("the token is for a different cluster that uses the name or the address of the voter %s: both clusters may be running the same jobs", voter).
-		withHint("%s", health.SecondClusterRepair(voter))
+	return Failf("the token is for a different cluster that uses the name or the address of the voter %s: both clusters may be running the same jobs", voter).
+		WithHint("%s", health.SecondClusterRepair(voter))
 }
 
 // checkCopiedName looks for a nodeName that came with a machine image. With a reusable token, the host would replace
 // the member from which the image was made. A renamed host and a deliberate nodeName look similar, so only the clearest
 // case is an error: "cluster join" wrote the name, the key is gone, and the token admits the host's own name.
-func (s *nodeSetup) checkCopiedName(c *command, token *roster.Token) error {
+func (s *nodeSetup) checkCopiedName(c *Command, token *roster.Token) error {
 	host, _ := os.Hostname() // Without a host name, there is nothing to compare.
 	if host == "" || host == s.name {
 		return nil
@@ -153,10 +154,10 @@ func (s *nodeSetup) checkCopiedName(c *command, token *roster.Token) error {
 	keep := "to keep the name, add -name " + shell.Join(s.name)
 	switch file := s.generatedFile(); {
 	case s.identity == nil && token.Fits(host) && file != "":
-		return failf("%s, so this host would take over the name of another member", difference).
-			withHint("if this host was made from an image, delete %s and run this command again; %s", file, keep)
+		return Failf("%s, so this host would take over the name of another member", difference).
+			WithHint("if this host was made from an image, delete %s and run this command again; %s", file, keep)
 	case token.Fits(host) || !s.identity.IsMember():
-		c.warnf("%s: if this host is a copy of %s, stop its agent, empty its dataDir, remove the cluster section and join again; %s",
+		c.Warnf("%s: if this host is a copy of %s, stop its agent, empty its dataDir, remove the cluster section and join again; %s",
 			difference, s.name, keep)
 	}
 	return nil
@@ -177,59 +178,59 @@ func (s *nodeSetup) generatedFile() string {
 func (s *nodeSetup) checkToken(token *roster.Token) error {
 	switch hasSection := s.cfg.Cluster != nil; {
 	case !token.Fits(s.name) && token.Reusable:
-		return failf("the token is for host names that match %s, but this node is named %s", token.Name, s.name).
-			withHint("if this is the right machine, use -name")
+		return Failf("the token is for host names that match %s, but this node is named %s", token.Name, s.name).
+			WithHint("if this is the right machine, use -name")
 	case !token.Fits(s.name):
-		return failf("the token is for the node %s, but this node is named %s", token.Name, s.name).
-			withHint("if this is the right machine, use -name %s", shell.Join(token.Name))
+		return Failf("the token is for the node %s, but this node is named %s", token.Name, s.name).
+			WithHint("if this is the right machine, use -name %s", shell.Join(token.Name))
 	case token.Member != "" && !token.Resumes(s.identity):
-		return failf("the cluster already has a member named %s, but this host does not have that member's key", s.name).
-			withHint("%s", s.howToRejoin())
+		return Failf("the cluster already has a member named %s, but this host does not have that member's key", s.name).
+			WithHint("%s", s.howToRejoin())
 	case hasSection && token.Confined && !s.cfg.Confined:
-		return failf("the token is for a confined worker, but the cluster section sets advertise").
-			withHint("replace advertise and listen with confined: true, and join again")
+		return Failf("the token is for a confined worker, but the cluster section sets advertise").
+			WithHint("replace advertise and listen with confined: true, and join again")
 	case hasSection && !token.Confined && s.cfg.Confined:
-		return failf("the cluster section sets confined: true, but the token is not for a confined worker").
-			withHint("invite this node with -confined, or replace confined with advertise: HOST:PORT")
+		return Failf("the cluster section sets confined: true, but the token is not for a confined worker").
+			WithHint("invite this node with -confined, or replace confined with advertise: HOST:PORT")
 	}
 	return agent.CheckApplyCluster(s.cfg, s.dataDir, token.Cluster)
 }
 
 // printRole says which jobs a new member gets, and what it still lacks.
-func (s *nodeSetup) printRole(ctx context.Context, c *command, admitted *roster.Admission) {
+func (s *nodeSetup) printRole(ctx context.Context, c *Command, admitted *roster.Admission) {
 	differs := !admitted.JobSet.Matches(s.cfg.JobSet())
 	workerAgrees := !differs || s.applies || !s.cfg.HasSharedJobs()
 	switch {
 	case admitted.IsConfined() && workerAgrees:
-		c.printf("This node is a confined worker. It runs a Leader or PreferLeader job only if the job's nodes setting lists one of the worker's tags.\n")
+		c.Printf("This node is a confined worker. It runs a Leader or PreferLeader job only if the job's nodes setting lists one of the worker's tags.\n")
 	case admitted.IsConfined():
-		c.printf("This confined worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster. To see the differences, run yacron2 members on a voter.\n")
+		c.Printf("This confined worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster. To see the differences, run yacron2 members on a voter.\n")
 	case admitted.IsWorker() && workerAgrees:
-		c.printf("This node is a worker. It runs a Leader or PreferLeader job only if the job's nodes setting selects it.\n")
+		c.Printf("This node is a worker. It runs a Leader or PreferLeader job only if the job's nodes setting selects it.\n")
 	case admitted.IsWorker():
-		c.printf("This worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
-		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+		c.Printf("This worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
+		PrintDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 	case differs && s.applies:
-		c.printf("The agent fetches the applied jobs, and becomes a voter once it has all jobs of the cluster.\n")
+		c.Printf("The agent fetches the applied jobs, and becomes a voter once it has all jobs of the cluster.\n")
 	case differs:
-		c.printf("This node will not vote or run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
-		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+		c.Printf("This node will not vote or run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
+		PrintDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 	case len(admitted.Roster.Members) == 2:
-		c.printf("This node waits without a vote until a third node has joined. Until then, it acts as a worker.\n")
+		c.Printf("This node waits without a vote until a third node has joined. Until then, it acts as a worker.\n")
 	}
 }
 
 // readToken returns the token of the command's argument.
-func readToken(c *command) (*roster.Token, error) {
-	if len(c.args) == 0 {
-		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
+func readToken(c *Command) (*roster.Token, error) {
+	if len(c.Args) == 0 {
+		return nil, Usagef("a token is required").WithHint("run yacron2 cluster invite NAME on a member")
 	}
-	if c.args[0] != "-" {
-		return roster.ParseToken(c.args[0])
+	if c.Args[0] != "-" {
+		return roster.ParseToken(c.Args[0])
 	}
 	in := bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken))
 	line, _ := in.ReadString('\n') // ParseToken notices what is missing
-	if token, err := roster.ParseToken(line); err == nil || isTerminal(c.Stdin) {
+	if token, err := roster.ParseToken(line); err == nil || IsTerminal(c.Stdin) {
 		return token, err // the input may stay open
 	}
 	rest, _ := io.ReadAll(in)

@@ -32,7 +32,7 @@ const (
 
 // nodeSetup is what "cluster init" and "cluster join" have in common.
 type nodeSetup struct {
-	source
+	Source
 	name, advertise, listen string
 	ifNeeded                bool
 	confined                bool // the token is for a confined worker
@@ -47,31 +47,31 @@ type nodeSetup struct {
 	applies bool   // there is to be such a section
 }
 
-func nodeSetupFlags(c *command) *nodeSetup {
+func nodeSetupFlags(c *Command) *nodeSetup {
 	s := new(nodeSetup)
 	s.Account = c.Account
-	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, and the agent runs with -data-dir or under a different account.")
-	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
-	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
-	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
-	c.flags.BoolVar(&s.ifNeeded, "if-needed", false, "Succeed without a change if this node is a member already.")
+	c.Flags.List(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")
+	c.Flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, and the agent runs with -data-dir or under a different account.")
+	c.Flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
+	c.Flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
+	c.Flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
+	c.Flags.BoolVar(&s.ifNeeded, "if-needed", false, "Succeed without a change if this node is a member already.")
 	return s
 }
 
 // prepare reads the configuration and the data directory, and fills in the defaults. It changes nothing.
-func (s *nodeSetup) prepare(c *command) (err error) {
-	c.args = nil // they name no files
+func (s *nodeSetup) prepare(c *Command) (err error) {
+	c.Args = nil // they name no files
 	load := agent.Load
 	if s.applies {
 		load = agent.LoadBeforeApply
 	}
-	if s.cfg, err = s.load(c, load); err != nil {
+	if s.cfg, err = s.Load(c, load); err != nil {
 		return err
 	}
 	if s.dataDir = s.DataDirFor(s.cfg); s.dataDir == "" {
-		return failf("a node needs a dataDir for its key and the member list").
-			withHint("set dataDir to a directory or use -data-dir, and restart the agent if it runs")
+		return Failf("a node needs a dataDir for its key and the member list").
+			WithHint("set dataDir to a directory or use -data-dir, and restart the agent if it runs")
 	}
 	// A damaged file is replaced, but any other file may hold the key of a member.
 	if s.identity, err = roster.Find(s.dataDir); err != nil && !errors.Is(err, roster.ErrDamaged) {
@@ -85,18 +85,18 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 	}
 	if s.name == "" {
 		if s.name, err = os.Hostname(); err != nil {
-			return failf("cannot read the host name: %v", err).withHint("use -name")
+			return Failf("cannot read the host name: %v", err).WithHint("use -name")
 		}
 	}
 	if s.advertise == "" && !s.confined {
 		if s.advertise = guessAddress(); s.advertise == "" {
-			return failf("this machine has no address that other nodes could reach").withHint("use -advertise HOST:PORT")
+			return Failf("this machine has no address that other nodes could reach").WithHint("use -advertise HOST:PORT")
 		}
-		c.notef("Guessed that other nodes reach this one at %s. If that address is wrong, use -advertise.", s.advertise)
+		c.Notef("Guessed that other nodes reach this one at %s. If that address is wrong, use -advertise.", s.advertise)
 	}
 	check, diags := config.Load(config.Sources{Inline: []config.Inline{{Name: "options.yaml", Text: s.text("")}}})
 	if diags.HasErrors() {
-		return usagef("%s", diags.Errors()[0].Message)
+		return Usagef("%s", diags.Errors()[0].Message)
 	}
 	s.port = check.Cluster.Gossip.Listen
 	return nil
@@ -106,11 +106,11 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 func (s *nodeSetup) follow(section *config.Cluster) error {
 	g := section.Gossip
 	if !section.HasRoster() {
-		return failf("the configuration already has a cluster section").withHint("to leave that cluster, remove the section first")
+		return Failf("the configuration already has a cluster section").WithHint("to leave that cluster, remove the section first")
 	}
 	for _, o := range [][3]string{{"name", s.name, section.NodeName}, {"advertise", s.advertise, g.Advertise}, {"listen", s.listen, g.Listen}} {
 		if o[1] != "" && o[2] != "" && o[1] != o[2] { // A confined worker has no addresses.
-			return failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).withHint("omit the option, or edit the cluster section")
+			return Failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).WithHint("omit the option, or edit the cluster section")
 		}
 	}
 	s.name, s.advertise, s.port = section.NodeName, g.Advertise, g.Listen
@@ -145,7 +145,7 @@ func (s *nodeSetup) text(distribution string) string {
 	if s.listen != "" {
 		text += fmt.Sprintf("  listen: %q\n", s.listen)
 	}
-	return text + textIf(distribution == api.Spread, "  distribution: spread\n")
+	return text + If(distribution == api.Spread, "  distribution: spread\n")
 }
 
 // file returns a path in the configuration directory that is not in use.
@@ -167,7 +167,7 @@ func (s *nodeSetup) bind() (net.Listener, error) {
 		}
 		probe, err := os.CreateTemp(dir, ".yacron2-")
 		if err != nil {
-			return nil, failf("cannot write to the configuration directory: %v", errors.Unwrap(err))
+			return nil, Failf("cannot write to the configuration directory: %v", errors.Unwrap(err))
 		}
 		if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
 			return nil, err
@@ -183,7 +183,7 @@ func (s *nodeSetup) bind() (net.Listener, error) {
 		port, err = net.Listen(bind.TCP(s.port))
 	}
 	if err != nil {
-		return nil, failf("cannot listen for other nodes: %v", err).withHint("choose another port with -advertise, or an address with -listen")
+		return nil, Failf("cannot listen for other nodes: %v", err).WithHint("choose another port with -advertise, or an address with -listen")
 	}
 	return port, nil
 }
@@ -204,13 +204,13 @@ func (s *nodeSetup) save(id *roster.Identity) error {
 }
 
 // finish writes the configuration file, unless there is a cluster section.
-func (s *nodeSetup) finish(c *command, distribution string) error {
+func (s *nodeSetup) finish(c *Command, distribution string) error {
 	// Nothing is printed until all files are written, because a closed pipe ends the command.
 	stdout, printed := c.Stdout, new(bytes.Buffer)
 	c.Stdout = printed
 	defer func() {
 		c.Stdout = stdout
-		c.printf("%s", printed)
+		c.Printf("%s", printed)
 	}()
 
 	if err := s.writeApply(c); err != nil {
@@ -224,23 +224,23 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		if err := pki.WriteFile(path, []byte(s.text(distribution)), 0o644); err != nil {
 			return err
 		}
-		c.printf("Wrote %s.\n", path)
+		c.Printf("Wrote %s.\n", path)
 	}
-	c.printf("Start the agent. If it is already running with the dataDir %s, it needs no restart.\n", s.dataDir)
+	c.Printf("Start the agent. If it is already running with the dataDir %s, it needs no restart.\n", s.dataDir)
 	if s.confined {
 		return nil
 	}
 	web := cmp.Or(s.cfg.Web, &config.Web{})
 	if web.PrivateSocket == "" && !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
 		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
-		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token with the admin scope to web.tokens", packageSocket)
+		c.Warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token with the admin scope to web.tokens", PackageSocket)
 	}
 	return nil
 }
 
 // writeDataDir adds dataDir to a configuration that lacks it. It gets a file of its own, so that an agent without its
 // cluster section still finds the member list, and does not repeat the cluster's jobs.
-func (s *nodeSetup) writeDataDir(c *command) error {
+func (s *nodeSetup) writeDataDir(c *Command) error {
 	if s.cfg.DataDir != "" || s.cfg.InMemory {
 		return nil
 	}
@@ -253,35 +253,35 @@ func (s *nodeSetup) writeDataDir(c *command) error {
 	if err := pki.WriteFile(path, []byte(text), 0o644); err != nil {
 		return err
 	}
-	c.printf("Wrote %s.\n", path)
+	c.Printf("Wrote %s.\n", path)
 	return nil
 }
 
 // readSigners reads the public keys of -signer.
 func (s *nodeSetup) readSigners(files []string) error {
 	if s.applies = len(files) > 0; s.applies && s.cfg.Apply != nil {
-		return failf("the configuration already has an apply section").withHint("add the key to %s instead", s.cfg.Apply.Signers)
+		return Failf("the configuration already has an apply section").WithHint("add the key to %s instead", s.cfg.Apply.Signers)
 	}
 	for _, file := range files {
-		keys, err := loadSigners("-signer", file)
+		keys, err := LoadSigners("-signer", file)
 		switch {
 		case err != nil:
 			return err
 		case len(keys) == 0:
-			return failf("-signer: %s has no key", file)
+			return Failf("-signer: %s has no key", file)
 		}
 		for _, k := range keys {
-			s.signers = fmt.Appendf(s.signers, "%s%s\n", bytes.TrimSpace(ssh.MarshalAuthorizedKey(k.Key)), prefixed(" ", k.Name))
+			s.signers = fmt.Appendf(s.signers, "%s%s\n", bytes.TrimSpace(ssh.MarshalAuthorizedKey(k.Key)), Prefixed(" ", k.Name))
 		}
 	}
 	return nil
 }
 
 // writeApply writes the file of signers and an apply section, unless there is one.
-func (s *nodeSetup) writeApply(c *command) error {
+func (s *nodeSetup) writeApply(c *Command) error {
 	if own := s.cfg.Apply; own != nil || !s.applies {
 		if s.applies && !bytes.Equal(own.Text, s.signers) {
-			c.warnf("this node keeps its own apply.signers file, which differs from the cluster's: %s", own.Signers)
+			c.Warnf("this node keeps its own apply.signers file, which differs from the cluster's: %s", own.Signers)
 		}
 		return nil
 	}
@@ -296,14 +296,14 @@ func (s *nodeSetup) writeApply(c *command) error {
 	if err := pki.WriteFile(signers, s.signers, 0o644); err != nil {
 		return err
 	}
-	c.printf("Wrote %s and %s.\n", signers, section)
+	c.Printf("Wrote %s and %s.\n", signers, section)
 	return pki.WriteFile(section, []byte(text), 0o644)
 }
 
 // alreadyMember is the error for a data directory that has a cluster.
 func (s *nodeSetup) alreadyMember() error {
-	return failf("this node is already a member of a cluster, with %s", s.identity.Roster).
-		withHint("to leave that cluster, run yacron2 cluster remove %s on a member; if no other member remains, stop the agent and delete %s",
+	return Failf("this node is already a member of a cluster, with %s", s.identity.Roster).
+		WithHint("to leave that cluster, run yacron2 cluster remove %s on a member; if no other member remains, stop the agent and delete %s",
 			shell.Join(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
-// quorumText says whether there is a majority, and by how much.
-func quorumText(c *api.Cluster) string {
+// QuorumText says whether there is a majority, and by how much.
+func QuorumText(c *api.Cluster) string {
 	switch {
 	case c.NoVote != "" && len(c.Peers) == 0:
 		return "this node has no vote"
@@ -29,9 +29,9 @@ func quorumText(c *api.Cluster) string {
 	if c.Quorate {
 		state = "yes"
 	}
-	size := count(c.ClusterSize, "node")
+	size := Count(c.ClusterSize, "node")
 	if c.Worker || slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Worker }) {
-		size = count(c.ClusterSize, "voter")
+		size = Count(c.ClusterSize, "voter")
 	}
 	if c.Agreeing == 0 {
 		return fmt.Sprintf("%s, %d of %s needed", state, c.Quorum, size)
@@ -39,8 +39,8 @@ func quorumText(c *api.Cluster) string {
 	return fmt.Sprintf("%s, %d of %s in agreement, %d needed", state, c.Agreeing, size, c.Quorum)
 }
 
-// leaderText names the leader, or says why there is none.
-func leaderText(c *api.Cluster) string {
+// LeaderText names the leader, or says why there is none.
+func LeaderText(c *api.Cluster) string {
 	switch {
 	case !c.ElectLeader:
 		return "none, leader election is off: every node runs every job"
@@ -56,8 +56,8 @@ func leaderText(c *api.Cluster) string {
 	return string(c.Leader)
 }
 
-// conflicts lists what keeps Leader jobs from running although there is a quorum.
-func conflicts(c *api.Cluster) []string {
+// Conflicts lists what keeps Leader jobs from running although there is a quorum.
+func Conflicts(c *api.Cluster) []string {
 	list := []string{}
 	if len(c.ConflictNames) > 0 {
 		list = append(list, "two processes use the node name "+strings.Join(c.ConflictNames, ", "))
@@ -75,51 +75,52 @@ func conflicts(c *api.Cluster) []string {
 	return list
 }
 
-// advice returns the texts of health.Advise.
-func advice(c *api.Cluster) []string {
+// Advice returns the texts of health.Advise.
+func Advice(c *api.Cluster) []string {
 	return lists.Map(health.Advise(c, nil), func(a health.Advice) string { return a.Text })
 }
 
-// advise prints the result of advice under a heading.
-func advise(e Env, list []string) { printList(e, "Problems and suggested fixes", list) }
+// PrintAdvice prints the result of Advice under a heading.
+func PrintAdvice(e Env, list []string) { PrintList(e, "Problems and suggested fixes", list) }
 
-// printList prints a heading and a bulleted list, unless the list is empty.
-func printList(e Env, heading string, list []string) {
+// PrintList prints a heading and a bulleted list, unless the list is empty.
+func PrintList(e Env, heading string, list []string) {
 	if len(list) == 0 {
 		return
 	}
-	e.printf("\n%s:\n\n", heading)
+	e.Printf("\n%s:\n\n", heading)
 	for _, text := range list {
-		e.printf("  - %s\n", plain(text))
+		e.Printf("  - %s\n", Plain(text))
 	}
 }
 
-func isSingleAgent(c *api.Cluster) bool { return !c.Enabled && c.Error == "" }
+// IsSingleAgent reports whether an agent has no cluster configured.
+func IsSingleAgent(c *api.Cluster) bool { return !c.Enabled && c.Error == "" }
 
-// behind describes the nodes that are not known to run a version.
-func behind(version int64, nodes []api.ApplyNode) (list []string) {
+// Behind describes the nodes that are not known to run a version.
+func Behind(version int64, nodes []api.ApplyNode) (list []string) {
 	for _, n := range nodes {
 		switch {
 		case !n.Behind || version == 0:
 		case n.Unreachable:
 			list = append(list, fmt.Sprintf("%s is unreachable and may be behind: it fetches version %d when it is back", n.Node, version))
 		default:
-			list = append(list, fmt.Sprintf("%s is behind: it runs version %d, not %d%s", n.Node, n.Version, version, prefixed(": ", n.Error)))
+			list = append(list, fmt.Sprintf("%s is behind: it runs version %d, not %d%s", n.Node, n.Version, version, Prefixed(": ", n.Error)))
 		}
 	}
 	return list
 }
 
-// clockText formats the offset of a clock, with its margin of error if the margin is at least a millisecond.
-func clockText(c *api.Clock) string {
+// ClockText formats the offset of a clock, with its margin of error if the margin is at least a millisecond.
+func ClockText(c *api.Clock) string {
 	if c == nil {
 		return ""
 	}
-	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
+	return fmt.Sprintf("%+.3fs", c.Ahead) + If(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
 }
 
-// printDifferences lists the jobs in which nodes differ from the connected one.
-func printDifferences(e Env, nodes []api.Differences) {
+// PrintDifferences lists the jobs in which nodes differ from the connected one.
+func PrintDifferences(e Env, nodes []api.Differences) {
 	var rows [][]string
 	for _, d := range nodes {
 		for _, job := range d.Missing {
@@ -135,40 +136,40 @@ func printDifferences(e Env, nodes []api.Differences) {
 			rows = append(rows, []string{d.Node, "", "not compared: " + d.Error})
 		}
 	}
-	e.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
+	e.PrintSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
 }
 
-// drainOf returns nil unless a node is drained.
-func drainOf(cluster *api.Cluster, node string) *api.Drain {
+// DrainOf returns nil unless a node is drained.
+func DrainOf(cluster *api.Cluster, node string) *api.Drain {
 	if i := slices.IndexFunc(cluster.Drained, func(d api.Drain) bool { return d.Node == node }); i >= 0 {
 		return &cluster.Drained[i]
 	}
 	return nil
 }
 
-// drainText describes a drained node.
-func drainText(cluster *api.Cluster, d api.Drain) string {
-	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
+// DrainText describes a drained node.
+func DrainText(cluster *api.Cluster, d api.Drain) string {
+	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(Members(cluster), func(m Member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
 		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shell.Join(d.Node)
 	}
-	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +
-		prefixed(": it runs ", strings.Join(d.Running, ", "))
+	return d.Node + " since " + Instant(d.Since) + Prefixed(" by ", d.By) + If(!d.Done, ", not done yet") +
+		Prefixed(": it runs ", strings.Join(d.Running, ", "))
 }
 
-// invitationOptions returns the command-line options that would create an invitation like i.
-func invitationOptions(i api.Invitation) string {
+// InvitationOptions returns the command-line options that would create an invitation like i.
+func InvitationOptions(i api.Invitation) string {
 	removeAfter := time.Duration(i.RemoveAfter * float64(time.Second))
-	options := cmp.Or(textIf(i.Confined, "-confined"), textIf(i.Worker, "-worker"))
-	options += prefixed(" -tags ", strings.Join(i.Tags, ","))
-	options += textIf(i.Reusable, " -reusable -max "+strconv.Itoa(i.Max))
-	options += textIf(removeAfter > 0, " -remove-after "+timetext.FormatDuration(removeAfter))
+	options := cmp.Or(If(i.Confined, "-confined"), If(i.Worker, "-worker"))
+	options += Prefixed(" -tags ", strings.Join(i.Tags, ","))
+	options += If(i.Reusable, " -reusable -max "+strconv.Itoa(i.Max))
+	options += If(removeAfter > 0, " -remove-after "+timetext.FormatDuration(removeAfter))
 	return strings.TrimSpace(options)
 }
 
-// leftText formats the remaining validity of a certificate, in days unless little time is left.
-func leftText(d time.Duration) string {
+// LeftText formats the remaining validity of a certificate, in days unless little time is left.
+func LeftText(d time.Duration) string {
 	if days := int(d / (24 * time.Hour)); days > 1 {
-		return count(days, "day")
+		return Count(days, "day")
 	}
 	return d.Round(time.Minute).String()
 }

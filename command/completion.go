@@ -25,21 +25,21 @@ complete -f -c yacron2 -a "(__complete_yacron2)"
 `,
 }
 
-func completionCommand(c *command) action {
-	c.describe("Print a shell completion script", "bash|zsh|fish", `
+func completionCommand(c *Command) Action {
+	c.Describe("Print a shell completion script", "bash|zsh|fish", `
 Prints a script that completes commands, options and job names. Job names come
-from the agent at `+envAddress+`. To enable it in new shells:
+from the agent at `+EnvAddress+`. To enable it in new shells:
 
   echo 'source <(yacron2 completion bash)' >> ~/.bashrc
   echo 'source <(yacron2 completion zsh)' >> ~/.zshrc
   yacron2 completion fish > ~/.config/fish/completions/yacron2.fish`)
 	return func(context.Context) error {
-		if len(c.args) == 0 || shells[c.args[0]] == "" {
-			return usagef("specify a shell: bash, zsh or fish")
+		if len(c.Args) == 0 || shells[c.Args[0]] == "" {
+			return Usagef("specify a shell: bash, zsh or fish")
 		}
 		path, err := os.Executable()
 		if err == nil {
-			c.printf("%s", completionScript(c.args[0], path))
+			c.Printf("%s", completionScript(c.Args[0], path))
 		}
 		return err
 	}

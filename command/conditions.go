@@ -11,16 +11,16 @@ import (
 
 // conditionRows returns a row for each condition of a job, each followed by the suggested repair. It then adds a row
 // for each worker from which the job is withheld. h may be nil.
-func conditionRows(h *api.JobHealth, now time.Time, zone jobZone) (rows [][2]string) {
+func conditionRows(h *api.JobHealth, now time.Time, zone JobZone) (rows [][2]string) {
 	if h == nil {
 		return nil
 	}
 	for _, c := range h.Conditions {
-		text := withErrorLine(zone.convert(conditionText(c, now, false))+textIf(c.Silenced, silencedMark), c.ErrorLine)
-		rows = append(rows, [2]string{conditionLabels[c.Kind], text}, [2]string{"", repairText(c)})
+		text := WithErrorLine(zone.Convert(ConditionText(c, now, false))+If(c.Silenced, SilencedMark), c.ErrorLine)
+		rows = append(rows, [2]string{ConditionLabels[c.Kind], text}, [2]string{"", RepairText(c)})
 	}
 	for _, w := range h.Withheld {
-		rows = append(rows, [2]string{"Not on", withheldText(w)})
+		rows = append(rows, [2]string{"Not on", WithheldText(w)})
 	}
 	return rows
 }
@@ -29,8 +29,8 @@ func conditionRows(h *api.JobHealth, now time.Time, zone jobZone) (rows [][2]str
 func dismissalRows(dismissals []api.Dismissal) [][2]string {
 	const shown = 3
 	return lists.Map(dismissals[max(0, len(dismissals)-shown):], func(d api.Dismissal) [2]string {
-		what := join(", and ", textIf(!d.First.IsZero(), spanText(d.First, d.Last)), textIf(d.Manual, "manual runs up to "+instantText(d.UpTo)))
-		return [2]string{"Dismissed", what + prefixed(", by ", d.By) + ": " + d.Note}
+		what := Join(", and ", If(!d.First.IsZero(), Span(d.First, d.Last)), If(d.Manual, "manual runs up to "+Instant(d.UpTo)))
+		return [2]string{"Dismissed", what + Prefixed(", by ", d.By) + ": " + d.Note}
 	})
 }
 
@@ -42,8 +42,8 @@ func problemsText(h *api.JobHealth) string {
 	kinds := slices.DeleteFunc(slices.Clone(problemKinds), func(kind string) bool { return h.Condition(kind) == nil })
 	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
 	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)
-	problems := strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)
-	return join(", ", problems, textIf(h.Condition(api.ConditionBlocked) != nil, api.ConditionBlocked))
+	problems := strings.Join(kinds, ", ") + If(allSilenced, SilencedMark)
+	return Join(", ", problems, If(h.Condition(api.ConditionBlocked) != nil, api.ConditionBlocked))
 }
 
 // pauseOf returns the pause that keeps a job from running, or nil.

@@ -10,41 +10,43 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func configShowCommand(c *command) action {
-	c.describe("Show the effective configuration", "[options] [PATH...]", `
+// ConfigShowCommand defines "yacron2 config show".
+func ConfigShowCommand(c *Command) Action {
+	c.Describe("Show the effective configuration", "[options] [PATH...]", `
 Shows each value after includes and defaults are applied, with the file and line
 that set it. Possible secrets appear as ***. PATH is a file or a directory.
 
 Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`)
-	source := c.sourceFlags()
-	source.bundleFlag(c, bundleUsage)
-	name := c.flags.String("job", "", "Show only this `JOB`.")
-	c.formatFlag()
+	source := c.SourceFlags()
+	source.BundleFlag(c, bundleUsage)
+	name := c.Flags.String("job", "", "Show only this `JOB`.")
+	c.FormatFlag()
 	return func(context.Context) error {
-		cfg, err := source.load(c, agent.Explain)
+		cfg, err := source.Load(c, agent.Explain)
 		if err != nil {
 			return err
 		}
 		all := cfg.Explanation
 		if *name != "" {
 			job, err := findJob(all.Jobs, *name, func(j config.JobValues) string { return j.Name })
-			return c.show(job, err, func() { printValues(c.Env, job.Values) })
+			return c.Show(job, err, func() { printValues(c.Env, job.Values) })
 		}
 		all.Settings, all.Jobs = append([]config.Value{}, all.Settings...), append([]config.JobValues{}, all.Jobs...)
-		return c.show(all, nil, func() {
+		return c.Show(all, nil, func() {
 			if len(all.Settings) > 0 { // The directories of -bundle may contain only jobs.
 				printValues(c.Env, all.Settings)
 			}
 			for _, job := range all.Jobs {
-				c.printf("\nJob %s\n\n", plain(job.Name))
+				c.Printf("\nJob %s\n\n", Plain(job.Name))
 				printValues(c.Env, job.Values)
 			}
 		})
 	}
 }
 
-func configSchemaCommand(c *command) action {
-	c.describe("Print a JSON Schema of the YAML files", "", `
+// ConfigSchemaCommand defines "yacron2 config schema".
+func ConfigSchemaCommand(c *Command) Action {
+	c.Describe("Print a JSON Schema of the YAML files", "", `
 Prints a JSON Schema with which editors complete and check YAML files. Save it,
 and name it in the first line of each file:
 
@@ -52,12 +54,12 @@ and name it in the first line of each file:
   # yaml-language-server: $schema=yacron2.schema.json
 
 It covers keys, types and ranges. yacron2 validate checks everything.`)
-	return func(context.Context) error { return c.json(config.JSONSchema(), "  ") }
+	return func(context.Context) error { return c.JSON(config.JSONSchema(), "  ") }
 }
 
 // printValues prints a table of configuration values. The value is the last column, because some values are long.
 func printValues(e Env, list []config.Value) {
-	e.table([]string{"KEY", "FROM", "VALUE"}, lists.Map(list, func(v config.Value) []string {
+	e.Table([]string{"KEY", "FROM", "VALUE"}, lists.Map(list, func(v config.Value) []string {
 		return []string{v.Key, v.Origin.String(), valueText(v.Text)}
 	}))
 }

@@ -36,7 +36,7 @@ func parseDaemonOptions(args []string) (options map[string]string, err error) {
 				return nil, err
 			}
 		case len(arg) < 2 || arg[0] != '-':
-			return nil, usagef("unexpected argument %q: options come after the command", arg)
+			return nil, Usagef("unexpected argument %q: options come after the command", arg)
 		case daemonShort[arg[1]] == "":
 			return nil, misplacedOption(arg)
 		default:
@@ -49,13 +49,13 @@ func parseDaemonOptions(args []string) (options map[string]string, err error) {
 		}
 		switch takesValue := daemonOptions[name]; {
 		case !takesValue && attached:
-			return nil, usagef("--%s takes no value", name)
+			return nil, Usagef("--%s takes no value", name)
 		case !takesValue:
 			options[name] = "true"
 		case attached:
 			options[name] = value
 		case len(args) == 0:
-			return nil, usagef("missing value for %s", arg)
+			return nil, Usagef("missing value for %s", arg)
 		default:
 			options[name], args = args[0], args[1:]
 		}
@@ -70,7 +70,7 @@ func expandOption(prefix string) (string, error) {
 	case prefix == "" || len(found) == 0:
 		return "", misplacedOption("--" + prefix)
 	case len(found) > 1:
-		return "", usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
+		return "", Usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
 	}
 	return found[0], nil
 }
@@ -86,18 +86,18 @@ func translate(args []string, env Env) ([]string, error) {
 	case o["help"] != "":
 		return []string{"-help"}, nil
 	case level != "" && daemonLevels[level] == "":
-		return nil, usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
+		return nil, Usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
 	case o["version"] != "":
 		return []string{"version"}, nil
 	case validate && o["config"] == "" && !jobSetID:
 		// In most programs -v prints the version, so do not take it as a check of the default directory.
-		return nil, usagef("-v without other options is ambiguous").withHint("use: yacron2 validate, or: yacron2 version")
+		return nil, Usagef("-v without other options is ambiguous").WithHint("use: yacron2 validate, or: yacron2 version")
 	}
 	daemonDir := env.ConfigDirs[len(env.ConfigDirs)-1]
 	option, path := "-config-file", cmp.Or(o["config"], daemonDir)
 	switch info, err := os.Stat(path); { //nolint:gosec // the operator names the path
 	case err != nil && path == daemonDir:
-		return nil, failf("no configuration found in %s", daemonDir).withHint("use: yacron2 agent -config-dir DIR")
+		return nil, Failf("no configuration found in %s", daemonDir).WithHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():
 		option = "-config-dir"
 	}
@@ -110,6 +110,6 @@ func translate(args []string, env Env) ([]string, error) {
 	case level != "":
 		out = append(out, "-log-level", daemonLevels[level])
 	}
-	env.hintf("legacy syntax; the current form is: yacron2 %s", shell.Join(out...))
+	env.Hintf("legacy syntax; the current form is: yacron2 %s", shell.Join(out...))
 	return out, nil
 }

@@ -26,36 +26,36 @@ func TestTranslate(t *testing.T) {
 		code int
 		err  string
 	}{
-		{"-c DIR", "agent -config-dir DIR", exitOK, "hint: legacy syntax; the current form is: yacron2 agent -config-dir DIR\n"},
-		{"-c FILE", "agent -config-file FILE", exitOK, "yacron2 agent -config-file FILE\n"},
-		{"-c NONE", "agent -config-file NONE", exitOK, "hint"},
-		{"-cDIR", "agent -config-dir DIR", exitOK, "hint"},
-		{"--config DIR", "agent -config-dir DIR", exitOK, "hint"},
-		{"--config=DIR", "agent -config-dir DIR", exitOK, "hint"},
-		{"--conf DIR", "agent -config-dir DIR", exitOK, "hint"},
-		{"-c DIR -l DEBUG", "agent -config-dir DIR -log-level debug", exitOK, "hint"},
-		{"-c DIR -lWARNING", "agent -config-dir DIR -log-level warn", exitOK, "hint"},
-		{"-c DIR --log-level=CRITICAL", "agent -config-dir DIR -log-level error", exitOK, "hint"},
-		{"-v -c DIR", "validate -config-dir DIR", exitOK, "hint"},
-		{"-vc FILE", "validate -config-file FILE", exitOK, "hint"},
-		{"--valid -c DIR -l ERROR", "validate -config-dir DIR", exitOK, "hint"},
-		{"--job-set-id -c DIR", "validate -job-set-id -config-dir DIR", exitOK, "hint"},
-		{"--job-set-id -v -c DIR", "validate -job-set-id -config-dir DIR", exitOK, "hint"},
-		{"--version -v -c NONE", "version", exitOK, ""},
-		{"--help -c NONE", "-help", exitOK, ""},
-		{"-c DIR -h", "-help", exitOK, ""},
+		{"-c DIR", "agent -config-dir DIR", ExitOK, "hint: legacy syntax; the current form is: yacron2 agent -config-dir DIR\n"},
+		{"-c FILE", "agent -config-file FILE", ExitOK, "yacron2 agent -config-file FILE\n"},
+		{"-c NONE", "agent -config-file NONE", ExitOK, "hint"},
+		{"-cDIR", "agent -config-dir DIR", ExitOK, "hint"},
+		{"--config DIR", "agent -config-dir DIR", ExitOK, "hint"},
+		{"--config=DIR", "agent -config-dir DIR", ExitOK, "hint"},
+		{"--conf DIR", "agent -config-dir DIR", ExitOK, "hint"},
+		{"-c DIR -l DEBUG", "agent -config-dir DIR -log-level debug", ExitOK, "hint"},
+		{"-c DIR -lWARNING", "agent -config-dir DIR -log-level warn", ExitOK, "hint"},
+		{"-c DIR --log-level=CRITICAL", "agent -config-dir DIR -log-level error", ExitOK, "hint"},
+		{"-v -c DIR", "validate -config-dir DIR", ExitOK, "hint"},
+		{"-vc FILE", "validate -config-file FILE", ExitOK, "hint"},
+		{"--valid -c DIR -l ERROR", "validate -config-dir DIR", ExitOK, "hint"},
+		{"--job-set-id -c DIR", "validate -job-set-id -config-dir DIR", ExitOK, "hint"},
+		{"--job-set-id -v -c DIR", "validate -job-set-id -config-dir DIR", ExitOK, "hint"},
+		{"--version -v -c NONE", "version", ExitOK, ""},
+		{"--help -c NONE", "-help", ExitOK, ""},
+		{"-c DIR -h", "-help", ExitOK, ""},
 
-		{"-v", "", exitMisuse, "hint: use: yacron2 validate, or: yacron2 version"},
-		{"-c", "", exitMisuse, "missing value for -c"},
-		{"-c DIR -l debug", "", exitMisuse, `unknown log level "debug": must be one of DEBUG, INFO`},
-		{"--version -l LOUD", "", exitMisuse, `unknown log level "LOUD"`},
-		{"-x", "", exitMisuse, "unknown option -x before a command"},
-		{"--v -c DIR", "", exitMisuse, "--v could be --validate-config or --version"},
-		{"--else", "", exitMisuse, "unknown option --else"},
-		{"--", "", exitMisuse, "unknown option --"},
-		{"--version=2", "", exitMisuse, "--version takes no value"},
-		{"-c DIR agent", "", exitMisuse, `unexpected argument "agent": options come after the command`},
-		{"-c DIR -", "", exitMisuse, `unexpected argument "-"`},
+		{"-v", "", ExitMisuse, "hint: use: yacron2 validate, or: yacron2 version"},
+		{"-c", "", ExitMisuse, "missing value for -c"},
+		{"-c DIR -l debug", "", ExitMisuse, `unknown log level "debug": must be one of DEBUG, INFO`},
+		{"--version -l LOUD", "", ExitMisuse, `unknown log level "LOUD"`},
+		{"-x", "", ExitMisuse, "unknown option -x before a command"},
+		{"--v -c DIR", "", ExitMisuse, "--v could be --validate-config or --version"},
+		{"--else", "", ExitMisuse, "unknown option --else"},
+		{"--", "", ExitMisuse, "unknown option --"},
+		{"--version=2", "", ExitMisuse, "--version takes no value"},
+		{"-c DIR agent", "", ExitMisuse, `unexpected argument "agent": options come after the command`},
+		{"-c DIR -", "", ExitMisuse, `unexpected argument "-"`},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			paths := strings.NewReplacer("DIR", dir, "FILE", file, "NONE", none)
@@ -78,11 +78,11 @@ func TestTranslateDefault(t *testing.T) {
 	dir := t.TempDir()
 	var err bytes.Buffer
 	got, code := translated([]string{"-l", "INFO"}, Env{Stderr: &err, ConfigDirs: []string{"/does/not/exist", dir}})
-	if want := []string{"agent", "-config-dir", dir, "-log-level", "info"}; !slices.Equal(got, want) || code != exitOK {
+	if want := []string{"agent", "-config-dir", dir, "-log-level", "info"}; !slices.Equal(got, want) || code != ExitOK {
 		t.Errorf("became %q with exit code %d", got, code)
 	}
 	for _, args := range [][]string{{"-l", "INFO"}, {"--job-set-id"}, {"-c", "/does/not/exist.d"}, {"-v", "-c", "/does/not/exist.d"}} {
-		run(t, nil, args...).expect(t, exitFailed, nil, []string{"error: no configuration found in /does/not/exist.d"})
+		run(t, nil, args...).expect(t, ExitFailed, nil, []string{"error: no configuration found in /does/not/exist.d"})
 	}
 }
 
@@ -101,5 +101,5 @@ func TestShellJoin(t *testing.T) {
 // translated calls translate and reports its error as Run does.
 func translated(args []string, env Env) ([]string, int) {
 	out, err := translate(args, env)
-	return out, (&command{Env: env}).report(err)
+	return out, (&Command{Env: env}).Report(err)
 }

@@ -19,8 +19,9 @@ import (
 	"github.com/yacron2/yacron2/ui"
 )
 
-func dashboardCommand(c *command) action {
-	c.describe("Open the dashboard in a browser", "[options]", `
+// DashboardCommand defines "yacron2 dashboard".
+func DashboardCommand(c *Command) Action {
+	c.Describe("Open the dashboard in a browser", "[options]", `
 Serves the dashboard on a free port of this machine until Ctrl-C, and prints its
 link. The page talks to the agent that the other commands would reach, so that
 agent needs no TCP port.
@@ -31,36 +32,36 @@ command. The links that you copy from the page do not contain the secret.
 
 Exit codes: 0 stopped by a signal, 1 the agent cannot be reached or the address is
 not available, 2 invalid usage.`)
-	address := c.flags.String("listen", "127.0.0.1:0", "`HOST:PORT` to listen on, such as 0.0.0.0:8080 in a container. The connection is not encrypted.")
+	address := c.Flags.String("listen", "127.0.0.1:0", "`HOST:PORT` to listen on, such as 0.0.0.0:8080 in a container. The connection is not encrypted.")
 	return func(ctx context.Context) error {
 		if _, _, err := net.SplitHostPort(*address); err != nil {
-			return usagef("-listen=%s: must be HOST:PORT, such as 127.0.0.1:8080", *address)
+			return Usagef("-listen=%s: must be HOST:PORT, such as 127.0.0.1:8080", *address)
 		}
-		if _, err := c.client.Version(ctx); err != nil {
+		if _, err := c.Client.Version(ctx); err != nil {
 			return err
 		}
 		listener, err := net.Listen(bind.TCP(*address))
 		if err != nil {
 			return err
 		}
-		ctx, stop := untilStopped(ctx)
+		ctx, stop := UntilStopped(ctx)
 		defer stop()
 		return serveDashboard(ctx, c, listener)
 	}
 }
 
 // serveDashboard prints the link, and serves the dashboard until ctx ends.
-func serveDashboard(ctx context.Context, c *command, listener net.Listener) error {
+func serveDashboard(ctx context.Context, c *Command, listener net.Listener) error {
 	secret := rand.Text()
-	server := &http.Server{Handler: withPage(withSecret(secret, agentProxy(c.client))), ReadHeaderTimeout: 10 * time.Second}
+	server := &http.Server{Handler: withPage(withSecret(secret, agentProxy(c.Client))), ReadHeaderTimeout: 10 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() }) // Shutdown would wait for the event streams.
 
 	host, port, _ := net.SplitHostPort(listener.Addr().String())
 	if net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1"
 	}
-	c.notef("The dashboard of %s is at this link until you press Ctrl-C. Keep the link secret.", c.client.Address())
-	c.printf("http://%s/%s/\n", net.JoinHostPort(host, port), secret)
+	c.Notef("The dashboard of %s is at this link until you press Ctrl-C. Keep the link secret.", c.Client.Address())
+	c.Printf("http://%s/%s/\n", net.JoinHostPort(host, port), secret)
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}

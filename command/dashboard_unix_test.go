@@ -35,7 +35,7 @@ func browse(t *testing.T, method, url string, headers ...string) (int, string) {
 
 func TestDashboard(t *testing.T) {
 	env := runningAgent(t, `jobs: [{name: a/b, command: "true", schedule: manual}]`)
-	p := start(t, "dashboard", "-address", env[envAddress], "-token", "operate")
+	p := start(t, "dashboard", "-address", env[EnvAddress], "-token", "operate")
 	p.await("/\n")
 	out, _ := p.out.read()
 	link := strings.TrimSpace(out)
@@ -68,7 +68,7 @@ func TestDashboard(t *testing.T) {
 	}
 
 	require.NoError(t, p.cmd.Process.Signal(syscall.SIGINT))
-	p.exits(exitOK)
+	p.exits(ExitOK)
 }
 
 func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
@@ -93,6 +93,6 @@ func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
 }
 
 func TestDashboardDoesNotStart(t *testing.T) {
-	run(t, nil, "dashboard", "-address", nobody).expect(t, exitFailed, nil, []string{"is it running?"})
-	run(t, nil, "dashboard", "-listen", "8080").expect(t, exitMisuse, nil, []string{"must be HOST:PORT"})
+	run(t, nil, "dashboard", "-address", nobody).expect(t, ExitFailed, nil, []string{"is it running?"})
+	run(t, nil, "dashboard", "-listen", "8080").expect(t, ExitMisuse, nil, []string{"must be HOST:PORT"})
 }

@@ -47,6 +47,6 @@ func checkIsAgent(ctx context.Context, address string) error {
 }
 
 func tokenWithheld(address, reason string) error {
-	return failf("the token was not sent to %s, because %s", address, reason).
-		withHint("name the agent that the token is for with -address or %s", envAddress)
+	return Failf("the token was not sent to %s, because %s", address, reason).
+		WithHint("name the agent that the token is for with -address or %s", EnvAddress)
 }

@@ -21,18 +21,18 @@ func TestTokenGoesOnlyToATrustedDefaultListener(t *testing.T) {
 	}))
 	defer server.Close()
 	m := newMachine(t)
-	m.TCPAddress, m.env[envToken] = server.URL, "secret"
-	m.run("reload").expect(t, exitFailed, nil, []string{"got [Bearer secret]"})
+	m.TCPAddress, m.env[EnvToken] = server.URL, "secret"
+	m.run("reload").expect(t, ExitFailed, nil, []string{"got [Bearer secret]"})
 
 	listener, err := server.Listener.(*net.TCPListener).SyscallConn()
 	require.NoError(t, err)
 	require.NoError(t, listener.Control(func(fd uintptr) { assert.NoError(t, unix.Fchown(int(fd), 1, -1)) }))
 	withheld := []string{"the token was not sent to " + server.URL + ", because a different account listens there", "-address"}
-	m.run("reload").expect(t, exitFailed, nil, withheld)
-	m.run("status").expect(t, exitTrouble, nil, withheld)
+	m.run("reload").expect(t, ExitFailed, nil, withheld)
+	m.run("status").expect(t, ExitTrouble, nil, withheld)
 
-	m.run("reload", "-address", server.URL).expect(t, exitFailed, nil, []string{"got [Bearer secret]"})
-	m.run("reload", "-token", "").expect(t, exitFailed, nil, []string{"got []"})
+	m.run("reload", "-address", server.URL).expect(t, ExitFailed, nil, []string{"got [Bearer secret]"})
+	m.run("reload", "-token", "").expect(t, ExitFailed, nil, []string{"got []"})
 }
 
 // Systems that cannot tell the owner of a listener use this check.

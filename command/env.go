@@ -36,30 +36,34 @@ type Env struct {
 	Width func() int
 }
 
-func isTerminal[Stream any](s Stream) bool {
+// IsTerminal reports whether a stream is a terminal.
+func IsTerminal[Stream any](s Stream) bool {
 	file, ok := any(s).(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// printf writes a result. Write errors are ignored: the reader has closed the pipe.
-func (e *Env) printf(format string, args ...any) {
+// Printf writes a result. Write errors are ignored: the reader has closed the pipe.
+func (e *Env) Printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stdout, format, args...)
 }
 
-// notef prints one line to standard error. It escapes control sequences, because names and errors
+// Notef prints one line to standard error. It escapes control sequences, because names and errors
 // come from other machines.
-func (e *Env) notef(format string, args ...any) {
-	_, _ = fmt.Fprintln(e.Stderr, plain(fmt.Sprintf(format, args...)))
+func (e *Env) Notef(format string, args ...any) {
+	_, _ = fmt.Fprintln(e.Stderr, Plain(fmt.Sprintf(format, args...)))
 }
 
-func (e *Env) errorf(format string, args ...any) { e.notef("error: "+format, args...) }
+// Errorf is like Notef, and marks the line as an error.
+func (e *Env) Errorf(format string, args ...any) { e.Notef("error: "+format, args...) }
 
-func (e *Env) warnf(format string, args ...any) { e.notef("warning: "+format, args...) }
+// Warnf is like Notef, and marks the line as a warning.
+func (e *Env) Warnf(format string, args ...any) { e.Notef("warning: "+format, args...) }
 
-func (e *Env) hintf(format string, args ...any) { e.notef("hint: "+format, args...) }
+// Hintf is like Notef, and marks the line as a hint.
+func (e *Env) Hintf(format string, args ...any) { e.Notef("hint: "+format, args...) }
 
-// json prints v, in one line if indent is "".
-func (e *Env) json(v any, indent string) error {
+// JSON prints v, in one line if indent is "".
+func (e *Env) JSON(v any, indent string) error {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
@@ -67,43 +71,43 @@ func (e *Env) json(v any, indent string) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	_, err := e.Stdout.Write(asciiControls(b.Bytes()))
+	_, err := e.Stdout.Write(ASCIIControls(b.Bytes()))
 	return err
 }
 
-// interactive reports whether a person can read and answer a question.
-func (e *Env) interactive() bool {
+// Interactive reports whether a person can read and answer a question.
+func (e *Env) Interactive() bool {
 	input, ok := e.Stdin.(io.Writer)
 	return ok && e.Terminal(input) && e.Terminal(e.Stderr)
 }
 
-// agrees asks a question, and reports whether the answer is yes.
-func (e *Env) agrees(format string, args ...any) bool {
-	answer, _ := e.ask(format+" [y/N] ", args...)
+// Agrees asks a question, and reports whether the answer is yes.
+func (e *Env) Agrees(format string, args ...any) bool {
+	answer, _ := e.Ask(format+" [y/N] ", args...)
 	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
 }
 
-// isApproved asks a question that must be answered with yes. verb says what -auto-approve would do.
-func (e *Env) isApproved(question, verb string) bool {
-	answer, answered := e.ask("\n%s Type yes: ", plain(question))
+// IsApproved asks a question that must be answered with yes. verb says what -auto-approve would do.
+func (e *Env) IsApproved(question, verb string) bool {
+	answer, answered := e.Ask("\n%s Type yes: ", Plain(question))
 	if !answered {
-		e.notef("")
-		e.hintf("there is no input to read a confirmation from: pass -auto-approve to %s without asking", verb)
+		e.Notef("")
+		e.Hintf("there is no input to read a confirmation from: pass -auto-approve to %s without asking", verb)
 	}
 	return answer == "yes"
 }
 
-// ask prints a question to standard error, and returns the answer without surrounding space. answered is false if
+// Ask prints a question to standard error, and returns the answer without surrounding space. answered is false if
 // there is no input.
-func (e *Env) ask(format string, args ...any) (answer string, answered bool) {
+func (e *Env) Ask(format string, args ...any) (answer string, answered bool) {
 	_, _ = fmt.Fprintf(e.Stderr, format, args...)
 	line, _ := bufio.NewReader(e.Stdin).ReadString('\n')
 	return strings.TrimSpace(line), line != ""
 }
 
-// printWarning prints a warning, unless it is "".
-func printWarning(e Env, warning string) {
+// PrintWarning prints a warning, unless it is "".
+func PrintWarning(e Env, warning string) {
 	if warning != "" {
-		e.warnf("%s", warning)
+		e.Warnf("%s", warning)
 	}
 }

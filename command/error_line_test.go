@@ -11,7 +11,7 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 	failure := api.Run{ID: "r1", Outcome: api.OutcomeFailure, Cause: "exited with code 1", ErrorLine: line}
 	health := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionFailing, Detail: failure.Cause, ErrorLine: line}}}
 	job := api.Job{Name: "load", Health: health}
-	env := map[string]string{envAddress: serve(t, map[string]any{
+	env := map[string]string{EnvAddress: serve(t, map[string]any{
 		"/cluster":        api.Cluster{},
 		"/problems":       []api.OpenProblem{},
 		"/ready":          api.Health{OK: true},
@@ -23,12 +23,12 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 		"/jobs/load/runs": api.Runs{Name: "load", Runs: []api.Run{failure}},
 		"/runs":           api.RunPage{Runs: []api.RunRecord{{Job: "load", Status: failure.Outcome, Run: &failure}}},
 	})}
-	want := []string{"exited with code 1; output: " + plain(line) + "\n"}
+	want := []string{"exited with code 1; output: " + Plain(line) + "\n"}
 
-	run(t, env, "status").expect(t, exitFailed, []string{"exited with code 1\n  " + plain(line) + "\n"}, nil)
-	run(t, env, "status", "-format=json").expect(t, exitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
-	run(t, env, "why", "load").expect(t, exitOK, []string{"load failed: exited with code 1\n", plain(line) + "\n"}, nil)
-	run(t, env, "job", "show", "load").expect(t, exitOK, want, nil)
-	run(t, env, "job", "history", "load").expect(t, exitOK, want, nil)
-	run(t, env, "runs").expect(t, exitOK, want, nil)
+	run(t, env, "status").expect(t, ExitFailed, []string{"exited with code 1\n  " + Plain(line) + "\n"}, nil)
+	run(t, env, "status", "-format=json").expect(t, ExitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
+	run(t, env, "why", "load").expect(t, ExitOK, []string{"load failed: exited with code 1\n", Plain(line) + "\n"}, nil)
+	run(t, env, "job", "show", "load").expect(t, ExitOK, want, nil)
+	run(t, env, "job", "history", "load").expect(t, ExitOK, want, nil)
+	run(t, env, "runs").expect(t, ExitOK, want, nil)
 }

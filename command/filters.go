@@ -10,32 +10,32 @@ import (
 )
 
 // patternFlag adds an option that takes the same names or patterns as the arguments. An empty value selects all jobs.
-func patternFlag(c *command, name string) {
-	c.flags.repeatable(name, "A `PATTERN` of job names, the same as an argument. Can be repeated.", func(pattern string) error {
-		c.selecting.patterns = append(c.selecting.patterns, cmp.Or(pattern, "*"))
+func patternFlag(c *Command, name string) {
+	c.Flags.Repeatable(name, "A `PATTERN` of job names, the same as an argument. Can be repeated.", func(pattern string) error {
+		c.Selecting.Patterns = append(c.Selecting.Patterns, cmp.Or(pattern, "*"))
 		return nil
 	})
 }
 
 // warnIfNoJobMatches explains an empty result of a command that reads past records. An unknown name is not an error there,
 // because its job may have been removed.
-func warnIfNoJobMatches(ctx context.Context, c *command) {
-	if c.selection.IsAll() {
+func warnIfNoJobMatches(ctx context.Context, c *Command) {
+	if c.Selection.IsAll() {
 		return
 	}
-	if all, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true}); err == nil { // only for the warning
-		warning, _ := c.compareSelection(all, nil)
-		printWarning(c.Env, warning)
+	if all, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true}); err == nil { // only for the warning
+		warning, _ := c.CompareSelection(all, nil)
+		PrintWarning(c.Env, warning)
 	}
 }
 
 // periodFilter adds the options from and to. Each names an instant, also as a duration before now. The period excludes the
 // instant to, so a date there stands for the end of that day.
-func periodFilter(f flagSet, from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
+func periodFilter(f FlagSet, from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
 	end := ""
 	setEnd := func() (err error) {
 		*to, err = timetext.ParseEnd(end, *from, now().UTC())
-		if isDate(end) {
+		if IsDate(end) {
 			*to = to.AddDate(0, 0, 1)
 		}
 		return err

@@ -11,25 +11,25 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// flagSet holds the options of a command, and adds the kinds of values that several commands have.
-type flagSet struct{ *flag.FlagSet }
+// FlagSet holds the options of a command, and adds the kinds of values that several commands have.
+type FlagSet struct{ *flag.FlagSet }
 
 // flagError rewrites an error of package flag for users.
-func (c *command) flagError(err error) error {
+func (c *Command) flagError(err error) error {
 	if name, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -"); unknown {
 		return c.unknownOption(strings.TrimPrefix(name, "-"))
 	}
-	return usagef("%s", strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(err.Error()))
+	return Usagef("%s", strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(err.Error()))
 }
 
-// given reports whether an option is on the command line.
-func (f flagSet) given(name string) (found bool) {
+// Given reports whether an option is on the command line.
+func (f FlagSet) Given(name string) (found bool) {
 	f.Visit(func(option *flag.Flag) { found = found || option.Name == name })
 	return found
 }
 
-// toggle adds a boolean option that calls set if it is given.
-func (f flagSet) toggle(name, usage string, set func(bool)) {
+// Toggle adds a boolean option that calls set if it is given.
+func (f FlagSet) Toggle(name, usage string, set func(bool)) {
 	f.BoolFunc(name, usage, func(value string) error {
 		on, err := strconv.ParseBool(value)
 		if err != nil {
@@ -40,22 +40,24 @@ func (f flagSet) toggle(name, usage string, set func(bool)) {
 	})
 }
 
-// autoApprove adds the option -auto-approve, and its short form -y.
-func (f flagSet) autoApprove(approved *bool, usage string) {
+// AutoApprove adds the option -auto-approve, and its short form -y.
+func (f FlagSet) AutoApprove(approved *bool, usage string) {
 	f.BoolVar(approved, "auto-approve", false, usage)
 	f.BoolVar(approved, "y", false, "Short for -auto-approve.")
 }
 
-// repeatable is the value of an option whose occurrences add up.
-type repeatable func(string) error
+// RepeatableValue is the value of an option whose occurrences add up.
+type RepeatableValue func(string) error
 
-func (r repeatable) Set(value string) error { return r(value) }
+// Set adds one occurrence of the option.
+func (r RepeatableValue) Set(value string) error { return r(value) }
 
-func (repeatable) String() string { return "" }
+// String returns "", because the option has no default.
+func (RepeatableValue) String() string { return "" }
 
-// repeatable adds an option that may be repeated, and calls add for each occurrence.
-func (f flagSet) repeatable(name, usage string, add func(string) error) {
-	f.Var(repeatable(add), name, usage)
+// Repeatable adds an option that may be repeated, and calls add for each occurrence.
+func (f FlagSet) Repeatable(name, usage string, add func(string) error) {
+	f.Var(RepeatableValue(add), name, usage)
 }
 
 // single wraps the value of an option that may be given only once, and counts its occurrences.
@@ -77,35 +79,35 @@ func (s *single) IsBoolFlag() bool {
 
 // forbidRepeats makes checkRepeats refuse a second occurrence of all options that do not add up. Package flag would
 // silently keep the last value.
-func (f flagSet) forbidRepeats() {
+func (f FlagSet) forbidRepeats() {
 	f.VisitAll(func(option *flag.Flag) {
-		if _, addsUp := option.Value.(repeatable); !addsUp {
+		if _, addsUp := option.Value.(RepeatableValue); !addsUp {
 			option.Value = &single{Value: option.Value}
 		}
 	})
 }
 
 // checkRepeats returns a usage error if an option was repeated although it does not add up.
-func (f flagSet) checkRepeats() (err error) {
+func (f FlagSet) checkRepeats() (err error) {
 	f.Visit(func(option *flag.Flag) {
 		if value, ok := option.Value.(*single); ok && value.count > 1 {
-			err = usagef("-%s may be given only once", option.Name)
+			err = Usagef("-%s may be given only once", option.Name)
 		}
 	})
 	return err
 }
 
-// list adds an option that may be repeated.
-func (f flagSet) list(list *[]string, name, usage string) {
-	f.repeatable(name, usage, func(value string) error {
+// List adds an option that may be repeated.
+func (f FlagSet) List(list *[]string, name, usage string) {
+	f.Repeatable(name, usage, func(value string) error {
 		*list = append(*list, value)
 		return nil
 	})
 }
 
-// commas adds an option that may be repeated, and calls add for each of its comma-separated values.
-func (f flagSet) commas(name, usage string, add func(string) error) {
-	f.repeatable(name, usage, func(values string) error {
+// Commas adds an option that may be repeated, and calls add for each of its comma-separated values.
+func (f FlagSet) Commas(name, usage string, add func(string) error) {
+	f.Repeatable(name, usage, func(values string) error {
 		for value := range strings.SplitSeq(values, ",") {
 			if err := add(value); err != nil {
 				return err
@@ -115,10 +117,10 @@ func (f flagSet) commas(name, usage string, add func(string) error) {
 	})
 }
 
-// parameters adds the option -set, and returns the values of parameters that it collects.
-func (f flagSet) parameters(usage string) map[string]string {
+// Parameters adds the option -set, and returns the values of parameters that it collects.
+func (f FlagSet) Parameters(usage string) map[string]string {
 	set := map[string]string{}
-	f.repeatable("set", usage, func(text string) error {
+	f.Repeatable("set", usage, func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok && jobspec.IsVariableName(name) {
 			return errors.New("expected NAME=VALUE: add the value of " + name)
@@ -135,11 +137,12 @@ func (f flagSet) parameters(usage string) map[string]string {
 	return set
 }
 
-var errNotInstant = errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+// ErrNotInstant is the error of ParseInstant for a text in an unknown format.
+var ErrNotInstant = errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
 
-// parseInstant accepts RFC 3339, the form that the tables show, and a date, which means midnight UTC.
-func parseInstant(value string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, instantLayout, time.DateOnly} {
+// ParseInstant accepts RFC 3339, the form that the tables show, and a date, which means midnight UTC.
+func ParseInstant(value string) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, InstantLayout, time.DateOnly} {
 		switch at, err := time.Parse(layout, value); {
 		case err != nil:
 		case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
@@ -148,35 +151,36 @@ func parseInstant(value string) (time.Time, error) {
 			return at, nil
 		}
 	}
-	return time.Time{}, errNotInstant
+	return time.Time{}, ErrNotInstant
 }
 
-func isDate(value string) bool {
+// IsDate reports whether the value of an option is a date without a time of day.
+func IsDate(value string) bool {
 	_, err := time.Parse(time.DateOnly, value)
 	return err == nil
 }
 
-// bound adds an option that accepts the same formats as parseInstant, but treats a date as a whole day.
-func (f flagSet) bound(name, usage string) *timetext.Bound {
+// Bound adds an option that accepts the same formats as ParseInstant, but treats a date as a whole day.
+func (f FlagSet) Bound(name, usage string) *timetext.Bound {
 	b := new(timetext.Bound)
 	f.Func(name, usage, func(value string) (err error) {
-		b.Time, err = parseInstant(value)
-		b.IsDate = isDate(value)
+		b.Time, err = ParseInstant(value)
+		b.IsDate = IsDate(value)
 		return err
 	})
 	return b
 }
 
-// duration adds an option that sets d.
-func (f flagSet) duration(d *time.Duration, name, usage string) {
+// ConfigDuration adds an option that sets d.
+func (f FlagSet) ConfigDuration(d *time.Duration, name, usage string) {
 	f.Func(name, usage, func(value string) (err error) {
 		*d, err = parseDuration(value)
 		return err
 	})
 }
 
-// lifetime is like duration, but accepts only values between one second and longest.
-func (f flagSet) lifetime(d *time.Duration, longest time.Duration, name, usage string) {
+// Lifetime is like ConfigDuration, but accepts only values between one second and longest.
+func (f FlagSet) Lifetime(d *time.Duration, longest time.Duration, name, usage string) {
 	f.Func(name, usage, func(value string) (err error) {
 		if *d, err = parseDuration(value); err != nil || *d < time.Second || *d > longest {
 			return errors.New("must be 1s to " + timetext.FormatDuration(longest))

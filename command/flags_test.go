@@ -19,14 +19,14 @@ import (
 func TestDurationOptions(t *testing.T) {
 	found := 0
 	for _, c := range commands(Env{Getenv: os.Getenv}) {
-		c.flags.VisitAll(func(f *flag.Flag) {
+		c.Flags.VisitAll(func(f *flag.Flag) {
 			if value, _ := flag.UnquoteUsage(f); value != "DURATION" {
 				return
 			}
 			found++
 			for text, valid := range map[string]bool{"90s": true, "1h30m": true, "7d": true, "1w2d": true, "+1h": true, "7": false, "soon": false} {
 				err := f.Value.Set(text)
-				assert.Equal(t, valid, err == nil, "whether %s accepts -%s=%s; error: %v", c.name, f.Name, text, err)
+				assert.Equal(t, valid, err == nil, "whether %s accepts -%s=%s; error: %v", c.Name, f.Name, text, err)
 			}
 		})
 	}
@@ -36,12 +36,12 @@ func TestDurationOptions(t *testing.T) {
 }
 
 func TestDrainDeadline(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, map[string]any{
+	env := map[string]string{EnvAddress: serve(t, map[string]any{
 		"/drain":   api.DrainResult{Node: "a"},
 		"/cluster": api.Cluster{Enabled: true, Drained: []api.Drain{{Node: "a", Done: true}}},
 	})}
-	run(t, env, "node", "drain", "-deadline=7d").expect(t, exitOK, []string{"Drained a.", "yacron2 silence -for 2h -node a"}, nil)
-	run(t, env, "node", "drain", "-deadline=0").expect(t, exitMisuse, nil, []string{"must be positive"})
+	run(t, env, "node", "drain", "-deadline=7d").expect(t, ExitOK, []string{"Drained a.", "yacron2 silence -for 2h -node a"}, nil)
+	run(t, env, "node", "drain", "-deadline=0").expect(t, ExitMisuse, nil, []string{"must be positive"})
 }
 
 // No command except "agent" silently keeps only the last value of an option.
@@ -49,18 +49,18 @@ func TestRepeatedOptionsAddUpOrAreRefused(t *testing.T) {
 	// Each option accepts one of these values.
 	samples := []string{"true", "1", "1h", "2026-03-01", "127.0.0.1"}
 	for _, c := range commands(Env{Getenv: os.Getenv, Now: time.Now}) {
-		c.flags.VisitAll(func(f *flag.Flag) {
-			if _, addsUp := f.Value.(repeatable); addsUp || c.name == "agent" {
+		c.Flags.VisitAll(func(f *flag.Flag) {
+			if _, addsUp := f.Value.(RepeatableValue); addsUp || c.Name == "agent" {
 				return
 			}
 			i := slices.IndexFunc(samples, func(value string) bool { return f.Value.Set(value) == nil })
-			require.GreaterOrEqual(t, i, 0, "%s -%s should accept one of the sample values", c.name, f.Name)
+			require.GreaterOrEqual(t, i, 0, "%s -%s should accept one of the sample values", c.Name, f.Name)
 			option := "-" + f.Name + "=" + samples[i]
-			run(t, nil, append(strings.Fields(c.name), option, option)...).
-				expect(t, cmp.Or(map[string]int{detailedExitcode: exitFailed}[f.Name], exitMisuse), nil, []string{"-" + f.Name + " may be given only once"})
+			run(t, nil, append(strings.Fields(c.Name), option, option)...).
+				expect(t, cmp.Or(map[string]int{DetailedExitcode: ExitFailed}[f.Name], ExitMisuse), nil, []string{"-" + f.Name + " may be given only once"})
 		})
 	}
-	run(t, nil, "run", "-node", "a", "j", "--node", "b").expect(t, exitMisuse, nil, []string{"-node may be given only once"})
-	run(t, nil, "run", "j", "-set", "A=1", "-set", "A=2").expect(t, exitMisuse, nil, []string{"A may be set only once"})
-	run(t, nil, "agent", "-log-level=info", "-log-level=loud").expect(t, exitMisuse, nil, []string{`unknown log level "loud"`})
+	run(t, nil, "run", "-node", "a", "j", "--node", "b").expect(t, ExitMisuse, nil, []string{"-node may be given only once"})
+	run(t, nil, "run", "j", "-set", "A=1", "-set", "A=2").expect(t, ExitMisuse, nil, []string{"A may be set only once"})
+	run(t, nil, "agent", "-log-level=info", "-log-level=loud").expect(t, ExitMisuse, nil, []string{`unknown log level "loud"`})
 }

@@ -11,24 +11,25 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func fleetCommand(c *command) action {
-	c.describe("List the jobs of all nodes", "[options]", `
+// FleetCommand defines "yacron2 fleet".
+func FleetCommand(c *Command) Action {
+	c.Describe("List the jobs of all nodes", "[options]", `
 Lists each node's jobs and latest results, as last received by the connected
 agent. If a job has run somewhere, nodes where it has not are shown only with
 -job.
 
 With -format=json, prints the response of GET /fleet. Other nodes are listed
 only with the gossip backend.`)
-	job := c.flags.String("job", "", "Show each node's state of this `JOB` only.")
-	c.formatFlag()
+	job := c.Flags.String("job", "", "Show each node's state of this `JOB` only.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		fleet, err := c.client.Fleet(ctx)
-		if err != nil || c.format == formatJSON || !fleet.Enabled {
-			return c.show(fleet, err, func() {
-				c.printf("This agent has no data from other nodes: yacron2 jobs shows its own jobs.\n")
+		fleet, err := c.Client.Fleet(ctx)
+		if err != nil || c.Format == FormatJSON || !fleet.Enabled {
+			return c.Show(fleet, err, func() {
+				c.Printf("This agent has no data from other nodes: yacron2 jobs shows its own jobs.\n")
 			})
 		}
-		c.table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, lists.Map(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
+		c.Table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, lists.Map(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
 		var names []string
 		for _, n := range fleet.Nodes {
 			names = slices.AppendSeq(names, maps.Keys(n.Jobs))
@@ -37,7 +38,7 @@ only with the gossip backend.`)
 		names = slices.Compact(names)
 		if *job != "" {
 			if !slices.Contains(names, *job) {
-				return failf("no node has a job %q%s", *job, didYouMean(*job, names))
+				return Failf("no node has a job %q%s", *job, DidYouMean(*job, names))
 			}
 			names = []string{*job}
 		}
@@ -45,13 +46,13 @@ only with the gossip backend.`)
 		for _, name := range names {
 			rows = append(rows, fleetRows(fleet.Nodes, name, *job != "", c.Now())...)
 		}
-		c.printSection([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
+		c.PrintSection([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
 		return nil
 	}
 }
 
 func nodeRow(n api.FleetNode, now time.Time) []string {
-	host, seen := string(n.Host), ago(n.AsOf.Time, now)
+	host, seen := string(n.Host), Ago(n.AsOf.Time, now)
 	if n.Self {
 		host, seen = "(asked)", "now"
 	}
@@ -62,7 +63,7 @@ func nodeRow(n api.FleetNode, now time.Time) []string {
 		}
 	}
 	if n.Jobs != nil {
-		jobs = textIf(n.Truncated, "more than ") + count(len(n.Jobs), "job") + textIf(running > 0, ", "+count(running, "job")+" running")
+		jobs = If(n.Truncated, "more than ") + Count(len(n.Jobs), "job") + If(running > 0, ", "+Count(running, "job")+" running")
 	}
 	return []string{nodeText(&n), host, n.Status, seen, jobs}
 }
@@ -81,7 +82,7 @@ func fleetRows(nodes []api.FleetNode, name string, all bool, now time.Time) [][]
 		}
 		row := []string{name, nodeText(&n), summaryState(&j), "", ""}
 		if j.Last != nil {
-			row[3], row[4] = lastText(j.Last, now), secondsText(j.Last.Duration)
+			row[3], row[4] = lastText(j.Last, now), Seconds(j.Last.Duration)
 		}
 		switch {
 		case j.Running || j.Last != nil || all:
@@ -106,16 +107,16 @@ func summaryState(j *api.JobSummary) string {
 	case !j.Enabled:
 		return "disabled"
 	case j.ScheduledIn != nil:
-		return dueText(*j.ScheduledIn)
+		return DueText(*j.ScheduledIn)
 	}
 	return "not due"
 }
 
 // lastText says how and when a run ended on another node. It omits the time if that node sent an invalid timestamp.
 func lastText(last *api.LastSummary, now time.Time) string {
-	text := exitText(string(last.Outcome), last.ExitCode)
+	text := ExitText(string(last.Outcome), last.ExitCode)
 	if at, err := time.Parse(time.RFC3339Nano, string(last.FinishedAt)); err == nil {
-		text += " " + ago(at, now)
+		text += " " + Ago(at, now)
 	}
 	return text
 }

@@ -9,29 +9,29 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// conditionLabels name the kinds of conditions in why and job show.
-var conditionLabels = map[string]string{
+// ConditionLabels name the kinds of conditions in why and job show.
+var ConditionLabels = map[string]string{
 	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
 	api.ConditionLongRunning: "Long run", api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
 	api.ConditionBlocked: "Blocked", api.ConditionWaiting: "Waiting",
 }
 
-// silencedMark follows the name or the description of a silenced problem.
-const silencedMark = " (silenced)"
+// SilencedMark follows the name or the description of a silenced problem.
+const SilencedMark = " (silenced)"
 
-// healthOf returns the agent's judgement of a job. It is empty if the query has covered only the connected node.
-func healthOf(j *api.Job) *api.JobHealth { return cmp.Or(j.Health, &api.JobHealth{}) }
+// HealthOf returns the agent's judgement of a job. It is empty if the query has covered only the connected node.
+func HealthOf(j *api.Job) *api.JobHealth { return cmp.Or(j.Health, &api.JobHealth{}) }
 
 // listedSteps is the maximum number of blocked steps that are listed by name for a condition.
 const listedSteps = 3
 
-// conditionText describes a condition. It omits the name of the node if the agent is alone.
-func conditionText(c api.Condition, now time.Time, isAlone bool) string {
-	text := join(" ", ago(c.At.Time, now), c.Detail)
+// ConditionText describes a condition. It omits the name of the node if the agent is alone.
+func ConditionText(c api.Condition, now time.Time, isAlone bool) string {
+	text := Join(" ", Ago(c.At.Time, now), c.Detail)
 	if rest, hasNode := strings.CutPrefix(c.Detail, "on "+c.Node+": "); hasNode && isAlone {
-		text = join(": ", ago(c.At.Time, now), rest)
+		text = Join(": ", Ago(c.At.Time, now), rest)
 	}
-	return join("; ", text, streakText(c), blocksText(c))
+	return Join("; ", text, streakText(c), BlocksText(c))
 }
 
 // streakText says how many firings of a failing job are undone, if there are several.
@@ -39,18 +39,21 @@ func streakText(c api.Condition) string {
 	if c.Failures == 0 || c.Undone == nil || c.Undone.Count < 2 {
 		return ""
 	}
-	return count(int(c.Undone.Count), "firing") + " undone since " + instantText(c.Undone.First)
+	return Count(int(c.Undone.Count), "firing") + " undone since " + Instant(c.Undone.First)
 }
 
-func blocksText(c api.Condition) string {
-	return prefixed("it holds up ", namesText(c.Blocks, listedSteps))
+// BlocksText names the steps that a condition holds up, or returns "" if there are none.
+func BlocksText(c api.Condition) string {
+	return Prefixed("it holds up ", Names(c.Blocks, listedSteps))
 }
 
-func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }
+// RepairText returns the advice for a condition, followed by the command that carries it out.
+func RepairText(c api.Condition) string { return c.Advice + ": " + c.Command }
 
-// pausedNodes lists the nodes that have their own pause of a job.
-func pausedNodes(j *api.Job) string {
+// PausedNodes lists the nodes that have their own pause of a job.
+func PausedNodes(j *api.Job) string {
 	return strings.Join(lists.Map(j.PausedOn, func(p api.Pause) string { return p.Node }), ", ")
 }
 
-func withheldText(w api.Withheld) string { return namesText(w.Nodes, listedHosts) + ": " + w.Reason }
+// WithheldText names the workers that do not get a job, and gives the reason.
+func WithheldText(w api.Withheld) string { return Names(w.Nodes, ListedHosts) + ": " + w.Reason }

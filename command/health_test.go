@@ -19,7 +19,7 @@ func TestDriftIsNormalOnlyBrieflyAndWithAQuorum(t *testing.T) {
 		cluster := threeNodes()
 		cluster.Quorate = c.quorate
 		cluster.Peers[0].Status, cluster.Peers[0].DiffersFor = api.PeerDrifted, c.seconds
-		got := advice(&cluster)[0]
+		got := Advice(&cluster)[0]
 		assert.Equal(t, c.normal, strings.Contains(got, "normal"), "%+v: whether the advice calls the drift normal: %s", c, got)
 	}
 }
@@ -31,7 +31,7 @@ func TestRetryOfAStepThatMayStillRun(t *testing.T) {
 		terminal, repeats bool
 	}{{"", "", false, true}, {"", "y\n", true, true}, {"", "\n", true, false}, {"dump", "n\n", true, false}} {
 		var notes bytes.Buffer
-		c := &command{Env: Env{Stdin: bytes.NewBufferString(test.answer), Stderr: &notes, Terminal: func(io.Writer) bool { return test.terminal }}}
+		c := &Command{Env: Env{Stdin: bytes.NewBufferString(test.answer), Stderr: &notes, Terminal: func(io.Writer) bool { return test.terminal }}}
 		err := confirmSecondCopy(c, &chain, startingPoints(&chain, strings.Fields(test.from)...))
 		if (err == nil) != test.repeats || !strings.Contains(notes.String(), "upload may still be running on b") {
 			t.Errorf("%+v: %v after %q", test, err, &notes)
@@ -42,7 +42,7 @@ func TestRetryOfAStepThatMayStillRun(t *testing.T) {
 func TestLongCellWidensOnlyItsRow(t *testing.T) {
 	var out strings.Builder
 	long := strings.Repeat("x", 60)
-	new(testEnv(nil, &out, nil)).table([]string{"JOB", "STATE"}, [][]string{{long, "due"}, {"backup", "due"}})
+	new(testEnv(nil, &out, nil)).Table([]string{"JOB", "STATE"}, [][]string{{long, "due"}, {"backup", "due"}})
 	if want := "JOB     STATE\n" + long + "  due\nbackup  due\n"; out.String() != want {
 		t.Errorf("got\n%s", &out)
 	}
@@ -52,13 +52,13 @@ func TestEveryPauseOfAStepSaysThatItsRoundsWait(t *testing.T) {
 	t.Parallel()
 	env := runningAgent(t, `jobs: [{name: dump, command: exit 0, schedule: manual}, {name: upload, command: exit 0, after: dump}]`)
 	for _, args := range []string{"upload", "upload -cluster", "-match=up*", "-all"} {
-		run(t, env, strings.Fields("job pause "+args)...).expect(t, exitOK, []string{"the chain", " wait", "after the pause"}, nil)
+		run(t, env, strings.Fields("job pause "+args)...).expect(t, ExitOK, []string{"the chain", " wait", "after the pause"}, nil)
 	}
 }
 
 func TestRemovedNodeDoesNotActForAllNodes(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": api.Cluster{Enabled: true, NoVote: "it was removed"}, "/jobs/j": api.Job{}})}
+	env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": api.Cluster{Enabled: true, NoVote: "it was removed"}, "/jobs/j": api.Job{}})}
 	for _, verb := range []string{"run", "cancel"} {
-		run(t, env, "job", verb, "-node=all", "j").expect(t, exitFailed, nil, []string{"no other node can be reached: it was removed"})
+		run(t, env, "job", verb, "-node=all", "j").expect(t, ExitFailed, nil, []string{"no other node can be reached: it was removed"})
 	}
 }

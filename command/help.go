@@ -35,16 +35,16 @@ var topics = []topic{
 }
 
 // overview lists the everyday commands.
-func overview(all []*command) string {
+func overview(all []*Command) string {
 	return listCommands(all, everyday) + "\nyacron2 help all lists all commands."
 }
 
-func listCommands(all []*command, topics ...topic) string {
+func listCommands(all []*Command, topics ...topic) string {
 	text := "Usage: yacron2 COMMAND [options] [arguments]\n\nA cron agent, alone or as a cluster that runs each job once.\n"
 	for _, topic := range topics {
 		text += "\n" + topic.heading + ":\n"
 		for _, name := range topic.commands {
-			c := all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })]
+			c := all[slices.IndexFunc(all, func(c *Command) bool { return c.Name == name })]
 			text += fmt.Sprintf("  %-16s  %s\n", name, c.Synopsis())
 		}
 	}

@@ -9,10 +9,10 @@ const (
 )
 
 // withHostFlag adds -node to a command that shows one job.
-func withHostFlag(c *command, usage string, run action) action {
-	node := c.flags.String("node", "", usage)
+func withHostFlag(c *Command, usage string, run Action) Action {
+	node := c.Flags.String("node", "", usage)
 	return func(ctx context.Context) error {
-		if _, err := chooseNamedNode(ctx, c, *node); err != nil {
+		if _, err := ChooseNamedNode(ctx, c, *node); err != nil {
 			return err
 		}
 		return run(ctx)
@@ -20,7 +20,7 @@ func withHostFlag(c *command, usage string, run action) action {
 }
 
 // asksSingleAgent reports whether the connected agent is known to have no cluster. Texts then omit the name of its node.
-func asksSingleAgent(ctx context.Context, c *command) bool {
-	cluster, err := c.client.Cluster(ctx)
-	return err == nil && isSingleAgent(&cluster)
+func asksSingleAgent(ctx context.Context, c *Command) bool {
+	cluster, err := c.Client.Cluster(ctx)
+	return err == nil && IsSingleAgent(&cluster)
 }

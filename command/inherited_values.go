@@ -22,7 +22,7 @@ type inheritance struct {
 
 // inheritanceOf returns the values that a repeat of a run inherits, if the user gives it the values in set.
 func inheritanceOf(job *api.Job, run *api.Run, set map[string]string) inheritance {
-	values := maps.Clone(startValues(run).Set)
+	values := maps.Clone(StartValues(run).Set)
 	if !job.Remote { // Only its host knows the parameters of a job.
 		values = declared(job.Parameters, values)
 	}
@@ -65,14 +65,14 @@ func (i inheritance) options() string {
 	return shell.Join(args...)
 }
 
-func printInheritance(c *command, i inheritance) {
+func printInheritance(c *Command, i inheritance) {
 	if len(i.values) > 0 {
-		c.hintf("%s keeps %s from its earlier run of %s", i.job.Name, i.options(), instantText(i.run.Firing))
+		c.Hintf("%s keeps %s from its earlier run of %s", i.job.Name, i.options(), Instant(i.run.Firing))
 	}
 }
 
 // printLaterInheritances prints the values that the steps after some jobs inherit when these jobs are repeated.
-func printLaterInheritances(ctx context.Context, c *command, chain *api.Chain, repeated []string, firings []time.Time) error {
+func printLaterInheritances(ctx context.Context, c *Command, chain *api.Chain, repeated []string, firings []time.Time) error {
 	repeated = slices.Clone(repeated)
 	for _, s := range chain.Steps {
 		if !slices.ContainsFunc(s.After, func(name string) bool { return slices.Contains(repeated, name) }) {
@@ -100,7 +100,7 @@ func canInherit(job *api.Job, set map[string]string) bool {
 
 // findInheritances returns an entry for each of the firings whose repeat inherits values. firings must be sorted and not
 // empty. If node is not "", only the runs on that node count.
-func findInheritances(ctx context.Context, c *command, job *api.Job, node string, firings []time.Time, set map[string]string) ([]inheritance, error) {
+func findInheritances(ctx context.Context, c *Command, job *api.Job, node string, firings []time.Time, set map[string]string) ([]inheritance, error) {
 	if !canInherit(job, set) {
 		return nil, nil
 	}
@@ -118,8 +118,8 @@ func findInheritances(ctx context.Context, c *command, job *api.Job, node string
 	// Only a manual start sets values. Polls and repeated steps pass them on, but there can be very many such records.
 	var found []inheritance
 	for _, triggers := range [][]string{{"manual"}, {"retry", "after"}} {
-		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-clockMargin), Trigger: triggers}
-		if err := forEachRecord(ctx, c, query, keepNewest); err != nil {
+		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-ClockMargin), Trigger: triggers}
+		if err := ForEachRecord(ctx, c, query, keepNewest); err != nil {
 			return nil, err
 		}
 		found = nil

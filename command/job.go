@@ -16,15 +16,16 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-func jobShowCommand(c *command) action {
-	c.describe("Show one job", "[options] JOB", `
+// JobShowCommand defines "yacron2 job show".
+func JobShowCommand(c *Command) Action {
+	c.Describe("Show one job", "[options] JOB", `
 Shows a job with its current runs and latest result on all nodes, and all keys
 that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
-	c.clusterFlag()
-	c.formatFlag()
+	c.ClusterFlag()
+	c.FormatFlag()
 	return withHostFlag(c, hostFlagUsage, func(ctx context.Context) error {
-		job, err := c.scopedClient().Job(ctx, c.job)
-		return c.show(&job, err, func() {
+		job, err := c.ScopedClient().Job(ctx, c.Job)
+		return c.Show(&job, err, func() {
 			printJob(c.Env, &job)
 			if !job.Remote {
 				printDefinition(ctx, c)
@@ -37,52 +38,52 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 var keysInSummary = []string{"command", "script", "schedule", "after", "description"}
 
 // printDefinition prints the other keys of the job in the arguments.
-func printDefinition(ctx context.Context, c *command) {
-	d, err := c.client.JobDefinition(ctx, c.job)
+func printDefinition(ctx context.Context, c *Command) {
+	d, err := c.Client.JobDefinition(ctx, c.Job)
 	if err != nil {
-		c.warnf("cannot read the job's definition: %v", err)
+		c.Warnf("cannot read the job's definition: %v", err)
 		return
 	}
 	var rows [][2]string
 	for _, v := range d.Values {
 		isListed := strings.HasPrefix(v.Key, "labels.") || strings.HasPrefix(v.Key, config.FileKeyPrefix)
 		if !slices.Contains(keysInSummary, v.Key) && !isListed {
-			rows = append(rows, labelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
+			rows = append(rows, LabelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
 		}
 	}
 	if d.RunsWith != "" {
-		c.printf("\nRuns with %s", plain(d.RunsWith))
+		c.Printf("\nRuns with %s", Plain(d.RunsWith))
 	}
-	c.printf("\nDefined in %s%s\n", plain(d.File), textIf(d.Line > 0, ":"+strconv.Itoa(d.Line)))
-	pairs(c.Stdout, rows)
+	c.Printf("\nDefined in %s%s\n", Plain(d.File), If(d.Line > 0, ":"+strconv.Itoa(d.Line)))
+	Pairs(c.Stdout, rows)
 }
 
 func fileText(f api.JobFile) string {
-	return fmt.Sprintf("%s (%s, SHA-256 %.12s)", f.Name, count(f.Size, "byte"), f.SHA256)
+	return fmt.Sprintf("%s (%s, SHA-256 %.12s)", f.Name, Count(f.Size, "byte"), f.SHA256)
 }
 
 // capturesText names the streams of a job that are stored.
 func capturesText(job *api.Job) string {
-	stdout := textIf(job.CaptureStdout || job.KeepStdout, "standard output")
-	return cmp.Or(join(", ", stdout, textIf(job.CaptureStderr, "standard error")), "nothing")
+	stdout := If(job.CaptureStdout || job.KeepStdout, "standard output")
+	return cmp.Or(Join(", ", stdout, If(job.CaptureStderr, "standard error")), "nothing")
 }
 
 func printJob(e Env, job *api.Job) {
 	var rows [][2]string
-	add := func(label, text string) { rows = append(rows, labelledLines(label, text)...) }
-	zone := zoneFor(job)
+	add := func(label, text string) { rows = append(rows, LabelledLines(label, text)...) }
+	zone := ZoneFor(job)
 	add("Job", job.Name)
 	add("Formerly", strings.Join(job.FormerNames, ", "))
-	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
+	add("Schedule", job.Schedule+If(len(job.After) == 0, " in zone "+zoneText(job)))
 	label := "Command"
 	if slices.ContainsFunc(job.Files, func(f api.JobFile) bool { return f.Script }) {
 		label = "Script"
 	}
-	add(label, cmp.Or(shell.Join(job.Argv...), job.Command, textIf(job.Remote, "(only its host shows it)")))
+	add(label, cmp.Or(shell.Join(job.Argv...), job.Command, If(job.Remote, "(only its host shows it)")))
 	add("Files", strings.Join(lists.Map(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))
-	add("State", zone.convert(stateText(job, e.Now())))
+	add("State", zone.Convert(stateText(job, e.Now())))
 	for _, r := range job.RunningOn {
 		r.Trigger = pollTrigger(r.Trigger, job.Polls)
 		rows = append(rows, runningRow(r, zone))
@@ -94,18 +95,18 @@ func printJob(e Env, job *api.Job) {
 	} else {
 		add("Overdue", strings.Join(job.Overdue, ", "))
 		if job.Paused != nil {
-			add("Paused", zone.convert(health.PauseText(job.Paused)))
+			add("Paused", zone.Convert(health.PauseText(job.Paused)))
 		}
 	}
 	for _, p := range job.Parameters {
-		add("Parameter", parameterText(p))
+		add("Parameter", ParameterText(p))
 	}
 	switch {
 	case job.Health.Condition(api.ConditionApproval) != nil: // that has the rounds
 	case len(job.After) > 0:
-		add("Rounds", zone.convert(owedText(job.Owed)))
+		add("Rounds", zone.Convert(OwedText(job.Owed)))
 	default:
-		add("Owed", zone.convert(owedText(job.Owed)))
+		add("Owed", zone.Convert(OwedText(job.Owed)))
 	}
 	if job.Route != nil {
 		add("Route", cmp.Or(*job.Route, "none, so onProblem.report gets its problems"))
@@ -113,17 +114,17 @@ func printJob(e Env, job *api.Job) {
 	add("Policy", policyText(job))
 	add("Host", job.Host)
 	add("Splay", delayText(job.Delay, cmp.Or(job.DelayNode, job.Host)))
-	add("Waiting", textIf(job.Owed == nil, job.Waiting))
+	add("Waiting", If(job.Owed == nil, job.Waiting))
 	add("Uses", strings.Join(job.Uses, ", "))
 	add("Nodes", strings.Join(job.Nodes, ", "))
 	add("Owner", ownerText(job, "none"))
 	if last := job.LastRun; last == nil {
 		add("Last run", "no recent record")
 	} else {
-		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
-		add("Reason", causeText(last))
-		rows = append(rows, valueRows("Values", last)...)
+		add("Last run", runText(last, e.Now())+Prefixed(", took ", Seconds(last.Duration)))
+		add("Reason", CauseText(last))
+		rows = append(rows, ValueRows("Values", last)...)
 	}
-	add(retryLabel(job.Polls), zone.convert(retryText(pendingRetry(job.Retry, job.LastRun, e.Now()))))
-	pairs(e.Stdout, rows)
+	add(retryLabel(job.Polls), zone.Convert(retryText(pendingRetry(job.Retry, job.LastRun, e.Now()))))
+	Pairs(e.Stdout, rows)
 }

@@ -18,8 +18,9 @@ import (
 // cancelWait is how long the command waits for the runs to end.
 const cancelWait = time.Minute
 
-func cancelCommand(c *command) action {
-	c.describe("Cancel a job where it runs", "[options] JOB", `
+// CancelCommand defines "yacron2 cancel".
+func CancelCommand(c *Command) Action {
+	c.Describe("Cancel a job where it runs", "[options] JOB", `
 Terminates the runs of a job on the node where it is running. If it is running
 on several nodes, the command lists them, and you must choose with -node.
 
@@ -33,27 +34,27 @@ its slots. If the run is still alive, it ends when its node answers again.
 
 Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
 the request failed, 2 invalid usage.`)
-	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
-	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
-	lost := c.flags.Bool("lost", false, "Give up the runs whose node or container engine does not answer. A new run can then overlap them.")
-	run := c.flags.String("run", "", "Cancel only the run with this `ID`, or with these last eight digits.")
+	node := c.Flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
+	retries := c.Flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
+	lost := c.Flags.Bool("lost", false, "Give up the runs whose node or container engine does not answer. A new run can then overlap them.")
+	run := c.Flags.String("run", "", "Cancel only the run with this `ID`, or with these last eight digits.")
 	return func(ctx context.Context) error {
 		switch {
-		case *run == "" && c.flags.given("run"):
-			return usagef("-run needs the ID of a run")
+		case *run == "" && c.Flags.Given("run"):
+			return Usagef("-run needs the ID of a run")
 		case *run != "" && (*lost || *retries || *node != ""):
-			return usagef("-run cannot be combined with -lost, -retries or -node")
+			return Usagef("-run cannot be combined with -lost, -retries or -node")
 		case *run != "":
 			return cancelRun(ctx, c, *run)
 		case *lost && (*retries || *node != ""):
-			return usagef("-lost cannot be combined with -retries or -node")
+			return Usagef("-lost cannot be combined with -retries or -node")
 		case *lost:
 			return cancelLost(ctx, c)
 		case *retries && *node != "":
-			return usagef("-retries cannot be combined with -node")
+			return Usagef("-retries cannot be combined with -node")
 		case *retries:
-			return confirm(c, "Cancelled the pending retries of", c.client.CancelRetries(ctx, c.job))
-		case *node == allNodes:
+			return confirm(c, "Cancelled the pending retries of", c.Client.CancelRetries(ctx, c.Job))
+		case *node == AllNodes:
 			return cancelOnAll(ctx, c)
 		case *node != "":
 			return suggestLost(ctx, c, *node, cancelOnChosen(ctx, c, *node))
@@ -62,63 +63,63 @@ the request failed, 2 invalid usage.`)
 	}
 }
 
-func cancelLost(ctx context.Context, c *command) error {
-	nodes, err := c.client.CancelLost(ctx, c.job)
+func cancelLost(ctx context.Context, c *Command) error {
+	nodes, err := c.Client.CancelLost(ctx, c.Job)
 	if err == nil && len(nodes) == 0 {
-		return failf("%s has no run on a node that does not answer", c.job)
+		return Failf("%s has no run on a node that does not answer", c.Job)
 	}
 	for _, node := range nodes {
-		c.printf("Gave up the run of %s on %s.\n", plain(c.job), plain(node))
+		c.Printf("Gave up the run of %s on %s.\n", Plain(c.Job), Plain(node))
 	}
 	return err
 }
 
 // suggestLost adds a hint to the error of a cancellation if -lost can give up a run on the node. With "", any node counts.
-func suggestLost(ctx context.Context, c *command, node string, err error) error {
+func suggestLost(ctx context.Context, c *Command, node string, err error) error {
 	if err == nil {
 		return nil
 	}
-	job, _ := c.client.AllNodes().Job(ctx, c.job) // The first error is the one to report.
+	job, _ := c.Client.AllNodes().Job(ctx, c.Job) // The first error is the one to report.
 	isShared := job.ClusterPolicy == string(election.Leader) || job.ClusterPolicy == string(election.PreferLeader)
 	if job.Health == nil || !isShared {
 		return err
 	}
 	for _, found := range job.Health.Conditions {
 		if found.Code == api.CodeInterrupted && (node == "" || node == found.Node) {
-			return c.explain(err).withHint("if you are sure that the run on %s has ended, give it up: %s", found.Node, shell.Command("cancel", c.job, "-lost"))
+			return c.Explain(err).WithHint("if you are sure that the run on %s has ended, give it up: %s", found.Node, shell.Command("cancel", c.Job, "-lost"))
 		}
 	}
 	return err
 }
 
 // cancelWhereRunning cancels the job if it is running on exactly one node.
-func cancelWhereRunning(ctx context.Context, c *command) error {
+func cancelWhereRunning(ctx context.Context, c *Command) error {
 	nodes, _ := runningAnywhere(ctx, c) // the next request reports an error
 	if len(nodes) == 0 {
 		nodes = nodesOfRemovedRuns(ctx, c)
 	}
 	switch {
 	case len(nodes) > 1:
-		return usagef("%s is running on several nodes: %s", c.job, namesText(nodes, listedHosts)).
-			withHint("choose one with -node, or use -node=all")
+		return Usagef("%s is running on several nodes: %s", c.Job, Names(nodes, ListedHosts)).
+			WithHint("choose one with -node, or use -node=all")
 	case len(nodes) == 1:
 		return cancelOn(ctx, c, nodes[0])
-	case len(hostsOf(namesakes(ctx, c, ""))) > 1:
-		return failf("%s is not running on any node", c.job)
+	case len(HostsOf(Namesakes(ctx, c, ""))) > 1:
+		return Failf("%s is not running on any node", c.Job)
 	}
 	// A start that waits on the owner for a slot is not a run yet, so the connected node does not list it.
-	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
+	cluster, _ := c.Client.Cluster(ctx) // the next request reports an error
 	if owner := ownerIn(ctx, c, &cluster); owner != "" && owner != cluster.NodeName {
-		if err := cancelOn(ctx, c, owner); err == nil || errors.Is(err, errNotEnded) {
+		if err := cancelOn(ctx, c, owner); err == nil || errors.Is(err, ErrNotEnded) {
 			return err
 		}
 	}
 	return cancelOnChosen(ctx, c, "") // The run may have only just started.
 }
 
-// cancelOnChosen cancels the job on the node that chooseNode selects.
-func cancelOnChosen(ctx context.Context, c *command, node string) error {
-	node, err := chooseNode(ctx, c, node)
+// cancelOnChosen cancels the job on the node that ChooseNode selects.
+func cancelOnChosen(ctx context.Context, c *Command, node string) error {
+	node, err := ChooseNode(ctx, c, node)
 	switch {
 	case err != nil:
 		return err
@@ -129,21 +130,21 @@ func cancelOnChosen(ctx context.Context, c *command, node string) error {
 }
 
 // cancelHere cancels the job on the connected node. If only a retry is pending, the error says how to drop it.
-func cancelHere(ctx context.Context, c *command) error {
-	waiting, stop := context.WithTimeoutCause(ctx, cancelWait, errNotEnded)
+func cancelHere(ctx context.Context, c *Command) error {
+	waiting, stop := context.WithTimeoutCause(ctx, cancelWait, ErrNotEnded)
 	defer stop()
-	err := confirm(c, "Cancelled", c.client.Cancel(waiting, c.job))
+	err := confirm(c, "Cancelled", c.Client.Cancel(waiting, c.Job))
 	if api.StatusOf(err) != http.StatusConflict {
 		return err
 	}
-	if job, _ := c.client.Job(ctx, c.job); job.Retry != nil {
-		return c.explain(err).withHint("a retry or poll is pending: -retries drops it")
+	if job, _ := c.Client.Job(ctx, c.Job); job.Retry != nil {
+		return c.Explain(err).WithHint("a retry or poll is pending: -retries drops it")
 	}
 	return err
 }
 
-func cancelOnAll(ctx context.Context, c *command) error {
-	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
+func cancelOnAll(ctx context.Context, c *Command) error {
+	cluster, _ := c.Client.Cluster(ctx) // the next request reports an error
 	if err := checkMember(&cluster); err != nil {
 		return err
 	}
@@ -152,58 +153,58 @@ func cancelOnAll(ctx context.Context, c *command) error {
 		nodes = nodesOfRemovedRuns(ctx, c)
 	}
 	if len(nodes) == 0 {
-		return cmp.Or[error](err, failf("%s is not running on any node", c.job))
+		return cmp.Or[error](err, Failf("%s is not running on any node", c.Job))
 	}
 	errs := make([]error, len(nodes))
 	lists.Parallel(nodes, func(i int, node string) { errs[i] = endRunsOn(ctx, c, node) })
-	code := exitOK
+	code := ExitOK
 	for i, node := range nodes {
-		code = max(code, c.report(suggestLost(ctx, c, node, confirmCancelled(c, node, errs[i]))))
+		code = max(code, c.Report(suggestLost(ctx, c, node, confirmCancelled(c, node, errs[i]))))
 	}
-	return exitCode(code)
+	return ExitCode(code)
 }
 
 // nodesOfRemovedRuns returns the nodes on which the job in the arguments is still running after it was removed or renamed.
-func nodesOfRemovedRuns(ctx context.Context, c *command) []string {
-	runs, _ := c.client.RemovedRuns(ctx) // the next request reports an error
-	runs = slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return r.Job != c.job })
+func nodesOfRemovedRuns(ctx context.Context, c *Command) []string {
+	runs, _ := c.Client.RemovedRuns(ctx) // the next request reports an error
+	runs = slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return r.Job != c.Job })
 	return lists.Distinct(lists.Map(runs, func(r api.RemovedRun) string { return r.Node }))
 }
 
 // runningNodes returns the nodes on which the job in the arguments is running.
-func runningNodes(ctx context.Context, c *command) ([]string, error) {
-	job, err := c.client.AllNodes().Job(ctx, c.job)
+func runningNodes(ctx context.Context, c *Command) ([]string, error) {
+	job, err := c.Client.AllNodes().Job(ctx, c.Job)
 	nodes := lists.Map(job.RunningOn, func(r api.RunningRun) string { return r.Node })
 	slices.Sort(nodes)
 	return slices.Compact(nodes), err
 }
 
 // runningAnywhere is like runningNodes, but also checks all hosts that have their own job with the same name.
-func runningAnywhere(ctx context.Context, c *command) ([]string, error) {
-	jobs := namesakes(ctx, c, "")
-	if len(hostsOf(jobs)) == 0 {
+func runningAnywhere(ctx context.Context, c *Command) ([]string, error) {
+	jobs := Namesakes(ctx, c, "")
+	if len(HostsOf(jobs)) == 0 {
 		return runningNodes(ctx, c)
 	}
-	return hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Running })), nil
+	return HostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Running })), nil
 }
 
-func cancelOn(ctx context.Context, c *command, node string) error {
+func cancelOn(ctx context.Context, c *Command, node string) error {
 	return confirmCancelled(c, node, endRunsOn(ctx, c, node))
 }
 
 // confirmCancelled prints that the runs on a node have ended, unless there is an error.
-func confirmCancelled(c *command, node string, err error) error {
+func confirmCancelled(c *Command, node string, err error) error {
 	if err == nil {
-		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
+		c.Printf("Cancelled %s on %s.\n", Plain(c.Job), Plain(node))
 	}
 	return err
 }
 
 // endRunsOn cancels the job's runs on a node, and waits for their end. The agent itself waits only a few seconds.
-func endRunsOn(ctx context.Context, c *command, node string) error {
+func endRunsOn(ctx context.Context, c *Command, node string) error {
 	deadline := c.Now().Add(cancelWait)
 	cancelled, _ := runIDsOn(ctx, c, node) // the next request reports an error
-	done, err := c.client.CancelOn(ctx, c.job, node)
+	done, err := c.Client.CancelOn(ctx, c.Job, node)
 	if err != nil {
 		return err
 	}
@@ -211,17 +212,17 @@ func endRunsOn(ctx context.Context, c *command, node string) error {
 }
 
 // awaitCancelled waits until some runs on a node have ended. done is the agent's response to their cancellation.
-func awaitCancelled(ctx context.Context, c *command, node string, cancelled []string, done api.Start, deadline time.Time) error {
+func awaitCancelled(ctx context.Context, c *Command, node string, cancelled []string, done api.Start, deadline time.Time) error {
 	switch {
 	case done.State == api.StartFailed:
-		return failf("%s: %s", node, done.Reason)
+		return Failf("%s: %s", node, done.Reason)
 	case done.State != api.StartWaiting:
 		return nil
 	}
 	node = cmp.Or(done.Node, node) // The request may have named the owner.
 	ctx, stop := context.WithTimeout(ctx, deadline.Sub(c.Now()))
 	defer stop()
-	for pause := retryPause(0); c.Now().Before(deadline) && pause.sleep(ctx) == nil; {
+	for pause := RetryPause(0); c.Now().Before(deadline) && pause.Sleep(ctx) == nil; {
 		switch running, err := runIDsOn(ctx, c, node); {
 		case err != nil: // The agent may be restarting.
 		case len(cancelled) == 0: // The connected node had not heard of the run yet.
@@ -230,18 +231,18 @@ func awaitCancelled(ctx context.Context, c *command, node string, cancelled []st
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: %w", node, errNotEnded)
+	return fmt.Errorf("%s: %w", node, ErrNotEnded)
 }
 
 // runIDsOn returns the job's runs in progress on a node, even if the job has been removed or the node does not answer.
-func runIDsOn(ctx context.Context, c *command, node string) (ids []string, err error) {
-	job, err := c.client.AllNodes().OnNode(node).Job(ctx, c.job)
+func runIDsOn(ctx context.Context, c *Command, node string) (ids []string, err error) {
+	job, err := c.Client.AllNodes().OnNode(node).Job(ctx, c.Job)
 	if err != nil && api.StatusOf(err) != http.StatusNotFound {
 		return nil, err
 	}
-	removed, err := c.client.RemovedRuns(ctx)
+	removed, err := c.Client.RemovedRuns(ctx)
 	for _, r := range removed {
-		if r.Job == c.job {
+		if r.Job == c.Job {
 			job.RunningOn = append(job.RunningOn, r.RunningRun)
 		}
 	}
@@ -254,9 +255,9 @@ func runIDsOn(ctx context.Context, c *command, node string) (ids []string, err e
 }
 
 // confirm prints that an action on the job in the arguments is done, unless it returned an error.
-func confirm(c *command, done string, err error) error {
+func confirm(c *Command, done string, err error) error {
 	if err == nil {
-		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
+		c.Printf("%s %s at %s.\n", done, Plain(c.Job), c.Client.Address())
 	}
 	return err
 }

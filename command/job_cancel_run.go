@@ -9,8 +9,8 @@ import (
 )
 
 // cancelRun ends one run of the job in the arguments, and waits for its end.
-func cancelRun(ctx context.Context, c *command, id string) error {
-	id, err := wholeRunID(ctx, c, id)
+func cancelRun(ctx context.Context, c *Command, id string) error {
+	id, err := WholeRunID(ctx, c, id)
 	if err != nil {
 		return err
 	}
@@ -19,29 +19,29 @@ func cancelRun(ctx context.Context, c *command, id string) error {
 		return err
 	}
 	deadline := c.Now().Add(cancelWait)
-	done, err := c.client.CancelRun(ctx, c.job, id, node)
+	done, err := c.Client.CancelRun(ctx, c.Job, id, node)
 	if err == nil {
 		err = awaitCancelled(ctx, c, node, []string{id}, done, deadline)
 	}
 	if err == nil {
-		c.printf("Cancelled run %s of %s on %s.\n", plain(id), plain(c.job), plain(node))
+		c.Printf("Cancelled run %s of %s on %s.\n", Plain(id), Plain(c.Job), Plain(node))
 	}
 	return suggestLost(ctx, c, node, err)
 }
 
 // nodeOfRun returns the node of a run in progress.
-func nodeOfRun(ctx context.Context, c *command, id string) (string, error) {
-	record, err := c.client.RunRecord(ctx, c.job, id)
+func nodeOfRun(ctx context.Context, c *Command, id string) (string, error) {
+	record, err := c.Client.RunRecord(ctx, c.Job, id)
 	switch {
 	case api.StatusOf(err) == http.StatusNotFound:
-		if err := checkNames(ctx, c, []string{c.job}); err != nil {
+		if err := CheckNames(ctx, c, []string{c.Job}); err != nil {
 			return "", err // An unknown job has the same status as an unknown run.
 		}
-		return "", failf("%s has no run %q", c.job, id).withHint("%s lists the runs in progress", shell.Join("yacron2", "runs", c.job, "-at", "now"))
+		return "", Failf("%s has no run %q", c.Job, id).WithHint("%s lists the runs in progress", shell.Join("yacron2", "runs", c.Job, "-at", "now"))
 	case err != nil:
 		return "", err
 	case record.Running == nil:
-		return "", failf("run %s of %s has already ended with the status %s", id, c.job, record.Status)
+		return "", Failf("run %s of %s has already ended with the status %s", id, c.Job, record.Status)
 	}
 	return record.Running.Node, nil
 }

@@ -11,34 +11,35 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func jobHistoryCommand(c *command) action {
-	c.describe("List a job's runs and missed firings", "[options] JOB", `
+// JobHistoryCommand defines "yacron2 job history".
+func JobHistoryCommand(c *Command) Action {
+	c.Describe("List a job's runs and missed firings", "[options] JOB", `
 Lists a job's finished runs on all nodes, oldest first, and its missed firings
 with their reasons. The number after a trigger is the attempt, so "retry 2" is
 the first retry. The polls of a firing are one row, until its result replaces
 them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
-	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
-	c.clusterFlag()
-	c.formatFlag()
+	n := c.Flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
+	c.ClusterFlag()
+	c.FormatFlag()
 	return withHostFlag(c, nodeFlagUsage, func(ctx context.Context) error {
 		if *n < 1 {
-			return usagef("-n=%d: must be a number above 0", *n)
+			return Usagef("-n=%d: must be a number above 0", *n)
 		}
 		noteIgnoredNode(ctx, c)
 		runs, err := fetchRuns(ctx, c, *n)
-		if c.format != formatJSON || c.flags.given("n") {
-			runs.Runs, runs.Missed = lastOf(runs.Runs, *n), lastOf(runs.Missed, *n)
+		if c.Format != FormatJSON || c.Flags.Given("n") {
+			runs.Runs, runs.Missed = Last(runs.Runs, *n), Last(runs.Missed, *n)
 		}
-		return c.show(runs, err, func() {
+		return c.Show(runs, err, func() {
 			summary := statsText(&runs.Stats)
 			if !runs.RecordsFrom.IsZero() {
 				summary = lacksRecordsText(runs.RecordsFrom)
 			}
-			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", runs.OnNode)), summary)
-			newPollNamer(c).renameRuns(ctx, c.job, runs.Runs)
-			job, _ := c.client.Job(ctx, c.job) // only for the zone
-			printRuns(c.Env, runs.Runs, zoneFor(&job))
-			printMissed(c.Env, runs.Missed, zoneFor(&job))
+			c.Printf("%s: %s\n", Plain(c.Job+Prefixed(" on ", runs.OnNode)), summary)
+			newPollNamer(c).renameRuns(ctx, c.Job, runs.Runs)
+			job, _ := c.Client.Job(ctx, c.Job) // only for the zone
+			printRuns(c.Env, runs.Runs, ZoneFor(&job))
+			printMissed(c.Env, runs.Missed, ZoneFor(&job))
 		})
 	})
 }
@@ -47,8 +48,8 @@ them. With -format=json, prints the response of GET /jobs/JOB/runs.`)
 const recentRecords = 50
 
 // fetchRuns returns the newest runs and missed firings of the job, at least n of each if there are so many.
-func fetchRuns(ctx context.Context, c *command, n int) (api.Runs, error) {
-	runs, err := c.scopedClient().Runs(ctx, c.job)
+func fetchRuns(ctx context.Context, c *Command, n int) (api.Runs, error) {
+	runs, err := c.ScopedClient().Runs(ctx, c.Job)
 	needsOlder := n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords
 	switch {
 	case err != nil:
@@ -62,11 +63,11 @@ func fetchRuns(ctx context.Context, c *command, n int) (api.Runs, error) {
 }
 
 // addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
-func addOlder(ctx context.Context, c *command, recent *api.Runs, n int) error {
-	job, _ := c.client.Job(ctx, c.job) // the next request reports the error
+func addOlder(ctx context.Context, c *Command, recent *api.Runs, n int) error {
+	job, _ := c.Client.Job(ctx, c.Job) // the next request reports the error
 	q := api.RunQuery{Node: job.Host}
-	if c.nodeOnly && job.Host == "" {
-		why, err := c.client.Why(ctx, c.job, time.Time{})
+	if c.NodeOnly && job.Host == "" {
+		why, err := c.Client.Why(ctx, c.Job, time.Time{})
 		if q.Node = why.Node; err != nil {
 			return err
 		}
@@ -75,11 +76,11 @@ func addOlder(ctx context.Context, c *command, recent *api.Runs, n int) error {
 }
 
 // readRuns replaces the runs and missed firings of the job with the newest n of each that a query selects.
-func readRuns(ctx context.Context, c *command, recent *api.Runs, q api.RunQuery, n int) error {
+func readRuns(ctx context.Context, c *Command, recent *api.Runs, q api.RunQuery, n int) error {
 	all := api.Runs{Name: recent.Name, OnNode: recent.OnNode}
-	q.Job, q.Limit = c.job, min(n, runsPerPage)
+	q.Job, q.Limit = c.Job, min(n, RunsPerPage)
 	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {
-		records, err := recordsOf(ctx, c.client, q, n)
+		records, err := recordsOf(ctx, c.Client, q, n)
 		if err != nil {
 			return err
 		}
@@ -91,29 +92,29 @@ func readRuns(ctx context.Context, c *command, recent *api.Runs, q api.RunQuery,
 			}
 		}
 	}
-	all.Runs = append(all.Runs, slices.DeleteFunc(recent.Runs, func(r api.Run) bool { return !isPoll(&r) })...)
+	all.Runs = append(all.Runs, slices.DeleteFunc(recent.Runs, func(r api.Run) bool { return !IsPoll(&r) })...)
 	all.Stats = all.Sum()
 	*recent = all
 	return nil
 }
 
 // printMissed lists firings that did not run, if there are any.
-func printMissed(e Env, list []api.Missed, zone jobZone) {
-	e.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, lists.Map(list, func(m api.Missed) []string {
-		return []string{zone.convert(firingsText(m.First, m.Firing, m.Count)), m.Code, m.Node, zone.convert(m.Reason)}
+func printMissed(e Env, list []api.Missed, zone JobZone) {
+	e.PrintSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, lists.Map(list, func(m api.Missed) []string {
+		return []string{zone.Convert(firingsText(m.First, m.Firing, m.Count)), m.Code, m.Node, zone.Convert(m.Reason)}
 	}))
 }
 
 // printRuns lists finished runs, if there are any.
-func printRuns(e Env, runs []api.Run, zone jobZone) {
-	e.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, lists.Map(runs, func(r api.Run) []string {
+func printRuns(e Env, runs []api.Run, zone JobZone) {
+	e.PrintSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, lists.Map(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
-			exit = codeText(*r.ExitCode)
+			exit = CodeText(*r.ExitCode)
 		}
-		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
-		return []string{zone.instant(r.Firing), zone.instant(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
-			runTriggerText(&r), r.Node, withErrorLine(zone.convert(reasonText(&r)), r.ErrorLine)}
+		memory := If(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
+		return []string{zone.Instant(r.Firing), zone.Instant(r.StartedAt), Seconds(r.Duration), r.Outcome, exit, Seconds(r.CPUSeconds), memory,
+			runTriggerText(&r), r.Node, WithErrorLine(zone.Convert(reasonText(&r)), r.ErrorLine)}
 	}))
 }
 
@@ -124,7 +125,7 @@ func recordsOf(ctx context.Context, client *api.Client, q api.RunQuery, n int) (
 		if err != nil {
 			return nil, err
 		}
-		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return isOfOtherJob(r, q.Job) })...)
+		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return IsOfOtherJob(r, q.Job) })...)
 		q.Cursor = page.NextCursor
 	}
 	return records[:min(len(records), n)], nil

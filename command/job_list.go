@@ -9,84 +9,85 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-func jobListCommand(c *command) action {
-	c.describe("List the jobs", selectionUsage, `
+// JobsCommand defines "yacron2 jobs".
+func JobsCommand(c *Command) Action {
+	c.Describe("List the jobs", SelectionUsage, `
 Lists the jobs in configuration order, with their state, their last run on any
 node and their next run. With -format=json, prints the response of GET /jobs.
 
 Names, patterns and -label select jobs. In a pattern, * stands for any text.`)
-	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
-	c.addSelection()
+	node := c.Flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
+	c.AddSelection()
 	patternFlag(c, "match")
-	c.clusterFlag()
-	c.formatFlag()
+	c.ClusterFlag()
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		q := api.JobQuery{Host: *node, Labels: c.labels(), Brief: c.format != formatJSON}
-		if len(c.selection.Patterns) == 1 { // A JobQuery has only one pattern.
-			q.Match = c.selection.Patterns[0]
+		q := api.JobQuery{Host: *node, Labels: c.Labels(), Brief: c.Format != FormatJSON}
+		if len(c.Selection.Patterns) == 1 { // A JobQuery has only one pattern.
+			q.Match = c.Selection.Patterns[0]
 		}
 		now := c.Now() // The agent counts the time to the next firings from the start of the request.
-		jobs, err := c.scopedClient().QueryJobs(ctx, q)
+		jobs, err := c.ScopedClient().QueryJobs(ctx, q)
 		if err != nil {
 			return err
 		}
 		var removed []api.RemovedRun
-		if c.format != formatJSON {
-			removed = removedRuns(ctx, c, c.selectsRemoved)
+		if c.Format != FormatJSON {
+			removed = removedRuns(ctx, c, c.SelectsRemoved)
 		}
-		if err := c.checkSelection(ctx, jobs, removed); err != nil {
+		if err := c.CheckSelection(ctx, jobs, removed); err != nil {
 			return err
 		}
-		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.selects(j) })
+		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.Selects(j) })
 		if *node != "" {
 			jobs, err = mayRunOn(ctx, c, *node, jobs)
 			removed = slices.DeleteFunc(removed, func(r api.RemovedRun) bool { return r.Node != *node })
 		}
-		return c.show(jobs, err, func() {
-			if len(jobs) == 0 && (!c.selection.IsAll() || *node != "") {
-				c.printf("No job matches.\n")
+		return c.Show(jobs, err, func() {
+			if len(jobs) == 0 && (!c.Selection.IsAll() || *node != "") {
+				c.Printf("No job matches.\n")
 			} else {
 				printJobs(c.Env, jobs, now, asksSingleAgent(ctx, c))
 			}
-			printRemovedRuns(c.Env, removed, math.MaxInt)
+			PrintRemovedRuns(c.Env, removed, math.MaxInt)
 		})
 	}
 }
 
 // mayRunOn removes the shared jobs that do not select a node.
-func mayRunOn(ctx context.Context, c *command, node string, jobs []api.Job) ([]api.Job, error) {
+func mayRunOn(ctx context.Context, c *Command, node string, jobs []api.Job) ([]api.Job, error) {
 	host, err := findHost(ctx, c, node)
 	if err != nil || host == nil {
 		return jobs, err
 	}
-	return slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Host == "" && !getsSharedJob(host, &j) }), nil
+	return slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Host == "" && !GetsSharedJob(host, &j) }), nil
 }
 
 // findHost returns a member of a gossip cluster, and an error if no member has the name. It returns nil if the agent has
 // no list of members.
-func findHost(ctx context.Context, c *command, node string) (*health.Host, error) {
-	cluster, err := c.client.Cluster(ctx)
+func findHost(ctx context.Context, c *Command, node string) (*health.Host, error) {
+	cluster, err := c.Client.Cluster(ctx)
 	switch {
 	case err != nil:
 		return nil, err
 	case !cluster.Enabled || cluster.Lease != nil:
 		return nil, nil
 	case cluster.Confined && node != cluster.NodeName:
-		return nil, failf(confinedHint)
+		return nil, Failf(ConfinedHint)
 	}
-	for _, host := range knownHosts(&cluster) {
+	for _, host := range KnownHosts(&cluster) {
 		if host.Name == node {
 			return &host, nil
 		}
 	}
-	return nil, failf("no node has the name %q", node).withHint("yacron2 members lists the nodes")
+	return nil, Failf("no node has the name %q", node).WithHint("yacron2 members lists the nodes")
 }
 
 // removedRuns returns the selected runs of removed jobs. If the request fails, it prints a warning.
-func removedRuns(ctx context.Context, c *command, selects func(api.RemovedRun) bool) []api.RemovedRun {
-	runs, err := c.client.RemovedRuns(ctx)
+func removedRuns(ctx context.Context, c *Command, selects func(api.RemovedRun) bool) []api.RemovedRun {
+	runs, err := c.Client.RemovedRuns(ctx)
 	if err != nil {
-		c.warnf("cannot list the runs of removed jobs: %v", err)
+		c.Warnf("cannot list the runs of removed jobs: %v", err)
 	}
 	return slices.DeleteFunc(runs, func(r api.RemovedRun) bool { return !selects(r) })
 }

@@ -12,26 +12,26 @@ import (
 
 func printJobs(e Env, jobs []api.Job, now time.Time, isAlone bool) {
 	if len(jobs) == 0 {
-		e.printf("This agent has no jobs.\n")
+		e.Printf("This agent has no jobs.\n")
 		return
 	}
-	zones := make(zoneCache)
+	zones := make(ZoneCache)
 	rows := lists.Map(worstHostsFirst(jobs), func(j api.Job) []string {
-		zone := zones.of(&j)
+		zone := zones.Of(&j)
 		if isAlone {
 			j = withoutNodes(j)
 		}
-		took := secondsText(cmp.Or(j.LastRun, new(api.Run)).Duration)
-		next := zone.instant(nextStart(&j, now))
-		return []string{j.Name, j.Host, zone.convert(listedState(&j, now)), j.Schedule, lastResultText(&j, now), took, next, policyText(&j), ownerText(&j, "-")}
+		took := Seconds(cmp.Or(j.LastRun, new(api.Run)).Duration)
+		next := zone.Instant(nextStart(&j, now))
+		return []string{j.Name, j.Host, zone.Convert(listedState(&j, now)), j.Schedule, lastResultText(&j, now), took, next, policyText(&j), ownerText(&j, "-")}
 	})
-	e.printf("%s\n\n", jobCountsText(jobs))
-	e.table([]string{"JOB", "HOST", "STATE", "SCHEDULE", "LAST RUN", "TOOK", "NEXT RUN", "POLICY", "OWNER"}, rows, "HOST", "POLICY", "OWNER")
+	e.Printf("%s\n\n", jobCountsText(jobs))
+	e.Table([]string{"JOB", "HOST", "STATE", "SCHEDULE", "LAST RUN", "TOOK", "NEXT RUN", "POLICY", "OWNER"}, rows, "HOST", "POLICY", "OWNER")
 }
 
 // jobCountsText counts the jobs, and those in each notable state.
 func jobCountsText(jobs []api.Job) string {
-	text := count(len(jobs), "job")
+	text := Count(len(jobs), "job")
 	add := func(state string, isInState func(*api.Job) bool) {
 		n := 0
 		for i := range jobs {
@@ -39,7 +39,7 @@ func jobCountsText(jobs []api.Job) string {
 				n++
 			}
 		}
-		text += textIf(n > 0, fmt.Sprintf(", %d %s", n, state))
+		text += If(n > 0, fmt.Sprintf(", %d %s", n, state))
 	}
 	for _, kind := range problemKinds {
 		add(kind, func(j *api.Job) bool { return j.Health.Condition(kind) != nil })
@@ -82,11 +82,11 @@ func withoutNodes(j api.Job) api.Job {
 // listedState names the problems of a job and what it is doing. It omits when the job is due, which has its own column.
 func listedState(j *api.Job, now time.Time) string {
 	state := stateText(j, now)
-	if j.ScheduledIn != nil && state == dueText(*j.ScheduledIn) {
+	if j.ScheduledIn != nil && state == DueText(*j.ScheduledIn) {
 		state = ""
 	}
 	isJudged := j.Health != nil
-	return cmp.Or(join(", ", problemsText(j.Health), state), textIf(isJudged, "ok"), "scheduled")
+	return cmp.Or(Join(", ", problemsText(j.Health), state), If(isJudged, "ok"), "scheduled")
 }
 
 // lastResultText describes the last run. If each node runs the job, failures come first.
@@ -95,9 +95,9 @@ func lastResultText(j *api.Job, now time.Time) string {
 		return ""
 	}
 	others := slices.DeleteFunc(slices.Clone(j.FailingOn), func(node string) bool { return node == j.LastRun.Node })
-	nodes := namesText(others, fewHosts)
+	nodes := Names(others, FewHosts)
 	if j.LastRun.Outcome == api.OutcomeFailure {
-		return runText(j.LastRun, now) + prefixed(", also on ", nodes)
+		return runText(j.LastRun, now) + Prefixed(", also on ", nodes)
 	}
-	return join("; ", prefixed("failure on ", nodes), runText(j.LastRun, now))
+	return Join("; ", Prefixed("failure on ", nodes), runText(j.LastRun, now))
 }

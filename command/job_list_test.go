@@ -11,7 +11,7 @@ import (
 )
 
 func TestJobListSelectsJobs(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": largeCluster(), "/jobs": []api.Job{
+	env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": largeCluster(), "/jobs": []api.Job{
 		{Name: "on-voters", ClusterPolicy: "Leader"},
 		{Name: "on-web", ClusterPolicy: "Leader", Nodes: []string{"web"}},
 		{Name: "on-each", ClusterPolicy: "EveryNode"},
@@ -27,9 +27,9 @@ func TestJobListSelectsJobs(t *testing.T) {
 		"-match *web -match w*":  "on-web withheld",
 		"-match none*":           "",
 	} {
-		jobs := runJSON[[]api.Job](t, env, "job list "+options, exitOK)
-		assert.Equal(t, want, strings.Join(lists.Map(jobs, func(j api.Job) string { return j.Name + prefixed("@", j.Host) }), " "), options)
+		jobs := runJSON[[]api.Job](t, env, "job list "+options, ExitOK)
+		assert.Equal(t, want, strings.Join(lists.Map(jobs, func(j api.Job) string { return j.Name + Prefixed("@", j.Host) }), " "), options)
 	}
-	run(t, env, "job", "list", "-match", "none*").expect(t, exitOK, []string{"No job matches."}, []string{"no job matches none*"})
-	run(t, env, "job", "list", "-node", "wbe01").expect(t, exitFailed, nil, []string{`no node has the name "wbe01"`})
+	run(t, env, "job", "list", "-match", "none*").expect(t, ExitOK, []string{"No job matches."}, []string{"no job matches none*"})
+	run(t, env, "job", "list", "-node", "wbe01").expect(t, ExitFailed, nil, []string{`no node has the name "wbe01"`})
 }

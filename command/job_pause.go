@@ -13,8 +13,9 @@ import (
 // maxPause is the limit of the API.
 const maxPause = 30 * 24 * time.Hour
 
-func pauseCommand(c *command) action {
-	c.describe("Pause jobs on all nodes", selectionUsage, `
+// Command defines "yacron2 pause".
+func pauseCommand(c *Command) Action {
+	c.Describe("Pause jobs on all nodes", SelectionUsage, `
 Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Current runs continue, and yacron2 run still works.
 A pause applies to all nodes, unless you set -node.
@@ -24,11 +25,11 @@ The manual's page "Pause jobs and silence alerts" has the rules.
 Exit codes: 0 paused, 1 the request failed or has reached no node that can run
 the job, or the wait has failed, 2 invalid usage.`)
 	target := pauseFlags(c)
-	period := periodFlags(c.flags, api.PlannedPause, maxPause)
-	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
-	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
-	c.formatFlag()
-	wait := &pauseWait{command: c}
+	period := periodFlags(c.Flags, api.PlannedPause, maxPause)
+	note := c.Flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
+	by := c.Flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
+	c.FormatFlag()
+	wait := &pauseWait{Command: c}
 	pause := target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		from, length, err := period.resolve(c.Now())
 		if err != nil {
@@ -51,26 +52,26 @@ the job, or the wait has failed, 2 invalid usage.`)
 		var result api.ClusterPause
 		switch {
 		case pattern != "":
-			result, err = c.client.PauseLabelled(ctx, pattern, c.labels(), request)
+			result, err = c.Client.PauseLabelled(ctx, pattern, c.Labels(), request)
 		case target.everywhere:
-			result, err = c.client.PauseAll(ctx, c.job, request)
+			result, err = c.Client.PauseAll(ctx, c.Job, request)
 		default:
-			pause, err := c.client.Pause(ctx, c.job, request)
+			pause, err := c.Client.Pause(ctx, c.Job, request)
 			if err == nil {
 				defer target.warnOtherNodes(ctx, c)
-				defer printWarning(c.Env, pause.Warning)
+				defer PrintWarning(c.Env, pause.Warning)
 			}
-			if err := c.show(pause, err, func() {
-				c.printf("Paused %s %s until %s.\n", plain(c.job), placeText(c, target.node), instantText(pause.Until))
+			if err := c.Show(pause, err, func() {
+				c.Printf("Paused %s %s until %s.\n", Plain(c.Job), PlaceText(c, target.node), Instant(pause.Until))
 				explainPause(ctx, c, target.node)
 			}); err != nil {
 				return err
 			}
 			return checkNodeCanRun(ctx, c, target.node)
 		}
-		defer printWarning(c.Env, result.Warning)
-		err = c.show(result, err, func() {
-			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
+		defer PrintWarning(c.Env, result.Warning)
+		err = c.Show(result, err, func() {
+			c.Printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), Instant(result.Pause.Until))
 			if pattern == "" {
 				explainPause(ctx, c, "")
 			} else {
@@ -79,7 +80,7 @@ the job, or the wait has failed, 2 invalid usage.`)
 			warnUnreached(c.Env, result.Unreached)
 		})
 		if err == nil {
-			wait.pauses = append(wait.pauses, awaitedPause{name: c.job, pattern: pattern, subject: jobs, until: result.Pause.Until})
+			wait.pauses = append(wait.pauses, awaitedPause{name: c.Job, pattern: pattern, subject: jobs, until: result.Pause.Until})
 		}
 		return cmp.Or(err, checkReach(ctx, c, pattern, result.Unreached))
 	})
@@ -87,26 +88,26 @@ the job, or the wait has failed, 2 invalid usage.`)
 }
 
 // explainPause says if a job still runs despite its pause, and what a pause does to a step of a chain.
-func explainPause(ctx context.Context, c *command, node string) {
-	job, err := c.client.AllNodes().Job(ctx, c.job)
+func explainPause(ctx context.Context, c *Command, node string) {
+	job, err := c.Client.AllNodes().Job(ctx, c.Job)
 	if job.Health != nil { // the agent may not have heard of that node's pause yet
 		job.Health.RunsOn = slices.DeleteFunc(job.Health.RunsOn, func(runner string) bool { return runner == node })
 	}
 	switch {
 	case err != nil: // the job is paused in any case
 	case job.Health != nil && len(job.Health.RunsOn) > 0:
-		c.printf("It still runs on %s.\n", plain(strings.Join(job.Health.RunsOn, ", ")))
+		c.Printf("It still runs on %s.\n", Plain(strings.Join(job.Health.RunsOn, ", ")))
 		if len(job.After) > 0 {
-			c.printf("The job is a step of a chain: the chain waits at this step on the nodes where the job is paused.\n")
+			c.Printf("The job is a step of a chain: the chain waits at this step on the nodes where the job is paused.\n")
 		}
 	case len(job.After) > 0:
-		c.printf("The job is a step of a chain: the chain waits at this step, and continues after the pause.\n")
+		c.Printf("The job is a step of a chain: the chain waits at this step, and continues after the pause.\n")
 	}
 }
 
 // explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
-func explainPausedSteps(ctx context.Context, c *command, pattern string) {
-	jobs, _ := c.client.QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()}) // they are paused in any case
+func explainPausedSteps(ctx context.Context, c *Command, pattern string) {
+	jobs, _ := c.Client.QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.Labels()}) // they are paused in any case
 	var steps []string
 	for _, j := range jobs {
 		if len(j.After) > 0 {
@@ -114,7 +115,7 @@ func explainPausedSteps(ctx context.Context, c *command, pattern string) {
 		}
 	}
 	if len(steps) > 0 {
-		c.printf("The pause includes steps of chains (%s): the chains wait at these steps, and continue after the pause.\n", plain(namesText(steps, 3)))
+		c.Printf("The pause includes steps of chains (%s): the chains wait at these steps, and continue after the pause.\n", Plain(Names(steps, 3)))
 	}
 }
 
@@ -129,6 +130,6 @@ func reachText(unreached []string) string {
 // warnUnreached says which nodes have not yet received the change of a pause or a silence.
 func warnUnreached(e Env, nodes []string) {
 	if len(nodes) > 0 {
-		e.warnf("not in effect yet on %s: nodes apply the change when they reconnect", strings.Join(nodes, ", "))
+		e.Warnf("not in effect yet on %s: nodes apply the change when they reconnect", strings.Join(nodes, ", "))
 	}
 }

@@ -15,14 +15,14 @@ import (
 
 // checkReach returns an error if a change for all nodes has reached no node that can run one of its jobs. pattern is "" for
 // the job in the arguments.
-func checkReach(ctx context.Context, c *command, pattern string, unreached []string) error {
+func checkReach(ctx context.Context, c *Command, pattern string, unreached []string) error {
 	if len(unreached) == 0 {
 		return nil
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job, Match: pattern, Labels: c.labels()})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.Job, Match: pattern, Labels: c.Labels()})
 	var cluster api.Cluster
 	if err == nil {
-		cluster, err = c.client.Cluster(ctx)
+		cluster, err = c.Client.Cluster(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("the change was accepted, but it may not have reached a node that can run the job: %w", err)
@@ -36,8 +36,8 @@ func checkReach(ctx context.Context, c *command, pattern string, unreached []str
 	if len(missed) == 0 {
 		return nil
 	}
-	return failf("the change has not reached any node that can run %s", namesText(missed, listedHosts)).
-		withHint("it will still take effect when the nodes reconnect; to apply it now, repeat the command on a node that runs the job")
+	return Failf("the change has not reached any node that can run %s", Names(missed, ListedHosts)).
+		WithHint("it will still take effect when the nodes reconnect; to apply it now, repeat the command on a node that runs the job")
 }
 
 // canRunWithout reports whether the cluster can run a job without some of its nodes.
@@ -50,11 +50,11 @@ func canRunWithout(cluster *api.Cluster, job *api.Job, absent []string) bool {
 		return cluster.IsLeader || job.ClusterOwner != nil && string(*job.ClusterOwner) == cluster.NodeName
 	}
 	voters, canRun := 0, false
-	for _, host := range knownHosts(cluster) {
+	for _, host := range KnownHosts(cluster) {
 		if slices.Contains(absent, host.Name) {
 			continue
 		}
-		canRun = canRun || getsSharedJob(&host, job)
+		canRun = canRun || GetsSharedJob(&host, job)
 		if !host.Worker {
 			voters++
 		}
@@ -64,18 +64,18 @@ func canRunWithout(cluster *api.Cluster, job *api.Job, absent []string) bool {
 
 // checkNodeCanRun returns an error if the only node that has received a change may not run the job in the arguments. node
 // is "" for the connected node.
-func checkNodeCanRun(ctx context.Context, c *command, node string) error {
-	cluster, _ := c.client.Cluster(ctx) // the node has accepted the change in any case
+func checkNodeCanRun(ctx context.Context, c *Command, node string) error {
+	cluster, _ := c.Client.Cluster(ctx) // the node has accepted the change in any case
 	if node == "" {
 		node = cluster.NodeName
 	}
-	hosts := knownHosts(&cluster)
+	hosts := KnownHosts(&cluster)
 	i := slices.IndexFunc(hosts, func(h health.Host) bool { return h.Name == node })
 	if !cluster.Enabled || i < 0 {
 		return nil
 	}
-	if job, err := c.client.AllNodes().Job(ctx, c.job); err != nil || job.Host != "" || getsSharedJob(&hosts[i], &job) {
+	if job, err := c.Client.AllNodes().Job(ctx, c.Job); err != nil || job.Host != "" || GetsSharedJob(&hosts[i], &job) {
 		return nil //nolint:nilerr // as above
 	}
-	return failf("the change has no effect, because %s may not run %s", node, c.job).withHint("without -node, the command applies to all nodes")
+	return Failf("the change has no effect, because %s may not run %s", node, c.Job).WithHint("without -node, the command applies to all nodes")
 }

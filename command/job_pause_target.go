@@ -19,66 +19,66 @@ type pauseTarget struct {
 	node        string // "": the connected one
 }
 
-func pauseFlags(c *command) *pauseTarget {
-	t, flags := &pauseTarget{}, c.flags
-	c.addSelection()
-	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
+func pauseFlags(c *Command) *pauseTarget {
+	t, flags := &pauseTarget{}, c.Flags
+	c.AddSelection()
+	flags.Toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
 		if t.all = all; all {
-			c.selecting.patterns = append(c.selecting.patterns, "*")
+			c.Selecting.Patterns = append(c.Selecting.Patterns, "*")
 		}
 	})
-	flags.list(&c.selecting.patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
-	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later. This is the default; -cluster=false means the connected node only.", func(on bool) { t.everywhere = on })
+	flags.List(&c.Selecting.Patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
+	flags.Toggle("cluster", "Apply to all nodes, including those that are down and return later. This is the default; -cluster=false means the connected node only.", func(on bool) { t.everywhere = on })
 	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only.")
 	return t
 }
 
 // isForOneNode reports whether the options limit the change to one node.
-func (t *pauseTarget) isForOneNode(c *command) bool {
-	return c.flags.given("node") || c.flags.given("cluster") && !t.everywhere
+func (t *pauseTarget) isForOneNode(c *Command) bool {
+	return c.Flags.Given("node") || c.Flags.Given("cluster") && !t.everywhere
 }
 
 // locate points the client to the node that has the selected job.
-func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
-	if t.node == "" && !c.flags.given("cluster") {
+func (t *pauseTarget) locate(ctx context.Context, c *Command) (err error) {
+	if t.node == "" && !c.Flags.Given("cluster") {
 		t.everywhere = true
 	}
 	switch {
-	case t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
-		return usagef("-node is empty")
+	case t.node == "" && c.Flags.Given("node"): // An unset shell variable must not widen the change.
+		return Usagef("-node is empty")
 	case t.node != "" && (t.everywhere || t.hasPatterns):
-		return usagef("-node cannot be combined with -cluster, -all, -label or a pattern")
-	case c.job == "":
+		return Usagef("-node cannot be combined with -cluster, -all, -label or a pattern")
+	case c.Job == "":
 	case !t.everywhere:
-		t.node, err = chooseNamedNode(ctx, c, t.node)
+		t.node, err = ChooseNamedNode(ctx, c, t.node)
 	default: // the pause covers all jobs of that name, so any host that has one will do
-		if jobs := namesakes(ctx, c, ""); len(jobs) > 0 {
-			c.client = c.client.OnNode(jobs[0].Host)
+		if jobs := Namesakes(ctx, c, ""); len(jobs) > 0 {
+			c.Client = c.Client.OnNode(jobs[0].Host)
 		}
 	}
 	return err
 }
 
 // warnOtherNodes warns if a job that the nodes share was paused on only one of them.
-func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
-	cluster, _ := c.client.Cluster(ctx) // the job is paused in any case
-	job, _ := c.client.Job(ctx, c.job)
+func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *Command) {
+	cluster, _ := c.Client.Cluster(ctx) // the job is paused in any case
+	job, _ := c.Client.Job(ctx, c.Job)
 	if cluster.Enabled && job.Host == "" {
-		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), shell.Command("pause", c.job))
+		c.Warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), shell.Command("pause", c.Job))
 	}
 }
 
 // forEach returns an action that calls change for each pattern, and with the pattern "" for each name of a job, which is
-// then in c.job. jobs describes the name or the pattern.
-func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, pattern, jobs string) error) action {
+// then in c.Job. jobs describes the name or the pattern.
+func (t *pauseTarget) forEach(c *Command, change func(ctx context.Context, pattern, jobs string) error) Action {
 	return func(ctx context.Context) error {
 		switch {
-		case slices.Contains(c.selecting.patterns, ""):
-			return usagef("-match is empty")
-		case t.all && len(c.args) > 0:
-			return usagef("a job name cannot be combined with -all")
-		case c.selection.IsAll():
-			return usagef("specify a job, a pattern, -label or -all")
+		case slices.Contains(c.Selecting.Patterns, ""):
+			return Usagef("-match is empty")
+		case t.all && len(c.Args) > 0:
+			return Usagef("a job name cannot be combined with -all")
+		case c.Selection.IsAll():
+			return Usagef("specify a job, a pattern, -label or -all")
 		}
 		names := make(map[string]bool)
 		for _, text := range targetPatterns(c) {
@@ -87,14 +87,14 @@ func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, patte
 		}
 		given := *t
 		return changeEach(ctx, c, targetPatterns(c), func(text string) error {
-			*t, c.job = given, ""
+			*t, c.Job = given, ""
 			if !names[text] {
-				return change(ctx, text, plain(matchText(targetOf(text, c.labels()))))
+				return change(ctx, text, Plain(MatchText(TargetOf(text, c.Labels()))))
 			}
-			c.job = text
-			err := change(ctx, "", plain(c.job))
+			c.Job = text
+			err := change(ctx, "", Plain(c.Job))
 			if api.CodeOf(err) == api.CodeAskVoter && t.everywhere {
-				return c.explain(err).withHint("to act only on this worker, give its name with -node")
+				return c.Explain(err).WithHint("to act only on this worker, give its name with -node")
 			}
 			return err
 		})
@@ -102,21 +102,21 @@ func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, patte
 }
 
 // namesOneJob reports whether a pause is about one job instead of a pattern. The name of a job can contain *.
-func namesOneJob(ctx context.Context, c *command, text string) bool {
+func namesOneJob(ctx context.Context, c *Command, text string) bool {
 	switch {
-	case len(c.selection.Labels) > 0 || !slices.Contains(c.args, text):
+	case len(c.Selection.Labels) > 0 || !slices.Contains(c.Args, text):
 		return false
 	case !jobset.IsPattern(text):
 		return true
 	}
-	return isJob(ctx, c, text)
+	return IsJob(ctx, c, text)
 }
 
 // planned returns the planned pause of the selected jobs that begins at a time.
-func (t *pauseTarget) planned(c *command, pattern string, from time.Time) (api.PlannedPeriod, error) {
+func (t *pauseTarget) planned(c *Command, pattern string, from time.Time) (api.PlannedPeriod, error) {
 	if t.isForOneNode(c) {
-		return api.PlannedPeriod{}, usagef("a planned pause applies to all nodes, so -from cannot be limited to one node").
-			withHint("to take a node out of service, use yacron2 node drain; to stop its alerts, use yacron2 silence -node")
+		return api.PlannedPeriod{}, Usagef("a planned pause applies to all nodes, so -from cannot be limited to one node").
+			WithHint("to take a node out of service, use yacron2 node drain; to stop its alerts, use yacron2 silence -node")
 	}
-	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: pattern, Labels: c.labels(), From: api.At(from)}, nil
+	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.Job, Match: pattern, Labels: c.Labels(), From: api.At(from)}, nil
 }

@@ -16,7 +16,7 @@ const confirmPatience = 30 * time.Second
 
 // pauseWait implements "pause -wait".
 type pauseWait struct {
-	*command
+	*Command
 	pauses []awaitedPause
 }
 
@@ -28,34 +28,34 @@ type awaitedPause struct {
 }
 
 // after returns an action that runs pause, and then waits for the pauses in w.pauses if -wait is set.
-func (w *pauseWait) after(pause action, target *pauseTarget, period *periodOptions) action {
-	wait := w.flags.Bool("wait", false, "Wait until all nodes that may run the jobs have the pause, and no run is in progress.")
+func (w *pauseWait) after(pause Action, target *pauseTarget, period *periodOptions) Action {
+	wait := w.Flags.Bool("wait", false, "Wait until all nodes that may run the jobs have the pause, and no run is in progress.")
 	return func(ctx context.Context) error {
 		switch {
 		case !*wait:
 			return pause(ctx)
 		case period.isPlanned():
-			return usagef("-wait cannot be combined with -from").withHint("when the time has come, repeat the command with -wait instead of -from")
-		case target.isForOneNode(w.command):
-			return usagef("-wait needs a pause on all nodes").withHint("to wait for the runs of one node, use yacron2 node drain")
+			return Usagef("-wait cannot be combined with -from").WithHint("when the time has come, repeat the command with -wait instead of -from")
+		case target.isForOneNode(w.Command):
+			return Usagef("-wait needs a pause on all nodes").WithHint("to wait for the runs of one node, use yacron2 node drain")
 		}
-		if code := w.report(pause(ctx)); code != exitOK {
-			return exitCode(code)
+		if code := w.Report(pause(ctx)); code != ExitOK {
+			return ExitCode(code)
 		}
-		w.job = "" // No later error is about an unknown job.
+		w.Job = "" // No later error is about an unknown job.
 		return w.await(ctx)
 	}
 }
 
 // await returns nil once the jobs of all pauses are idle.
 func (w *pauseWait) await(ctx context.Context) error {
-	var delay retryPause
+	var delay RetryPause
 	var shown string
 	for lastKnown := w.Now(); ; {
 		progress, err := w.fetch(ctx)
-		_, isFinal := errors.AsType[*failure](err)
+		_, isFinal := errors.AsType[*Failure](err)
 		switch {
-		case isFinal, err != nil && !mayRecover(err):
+		case isFinal, err != nil && !MayRecover(err):
 			return err
 		case err == nil && progress.Idle:
 			w.printIdle(progress.Until)
@@ -66,10 +66,10 @@ func (w *pauseWait) await(ctx context.Context) error {
 			return w.unknownError(progress.Unconfirmed, err)
 		}
 		if text := awaitedText(&progress); text != shown && text != "" {
-			w.hintf("waiting for %s", text)
+			w.Hintf("waiting for %s", text)
 			shown = text
 		}
-		if err := delay.sleep(ctx); err != nil {
+		if err := delay.Sleep(ctx); err != nil {
 			return err
 		}
 	}
@@ -81,17 +81,17 @@ func (w *pauseWait) fetch(ctx context.Context) (all api.PauseProgress, err error
 	for _, p := range w.pauses {
 		var one api.PauseProgress
 		if p.pattern != "" {
-			one, err = w.client.PauseProgressLabelled(ctx, p.pattern, w.labels())
+			one, err = w.Client.PauseProgressLabelled(ctx, p.pattern, w.Labels())
 		} else {
-			one, err = w.client.PauseProgress(ctx, p.name)
+			one, err = w.Client.PauseProgress(ctx, p.name)
 		}
 		switch {
 		case api.StatusOf(err) == http.StatusConflict:
-			return all, failf("the pause of %s has ended before all runs did", p.subject).withHint("repeat the command, with a longer -for if necessary")
+			return all, Failf("the pause of %s has ended before all runs did", p.subject).WithHint("repeat the command, with a longer -for if necessary")
 		case err != nil:
 			return all, err
 		case one.Until.Before(p.until.Time):
-			return all, failf("the pause of %s was replaced by one that ends at %s", p.subject, instantText(one.Until))
+			return all, Failf("the pause of %s was replaced by one that ends at %s", p.subject, Instant(one.Until))
 		}
 		all.Idle = all.Idle && one.Idle
 		all.Running, all.Unconfirmed = append(all.Running, one.Running...), append(all.Unconfirmed, one.Unconfirmed...)
@@ -101,8 +101,8 @@ func (w *pauseWait) fetch(ctx context.Context) (all api.PauseProgress, err error
 }
 
 func (w *pauseWait) printIdle(until api.Instant) {
-	if w.format != formatJSON {
-		w.printf("No run is in progress, and none is scheduled to start before %s.\n", instantText(until))
+	if w.Format != FormatJSON {
+		w.Printf("No run is in progress, and none is scheduled to start before %s.\n", Instant(until))
 	}
 }
 
@@ -110,18 +110,18 @@ func (w *pauseWait) printIdle(until api.Instant) {
 func awaitedText(p *api.PauseProgress) string {
 	runs := lists.Map(p.Running, func(r api.JobOnNode) string { return r.Job + " on " + r.Node })
 	nodes := lists.Map(p.Unconfirmed, func(n api.UnconfirmedNode) string { return "node " + n.Node })
-	return plain(namesText(lists.Distinct(append(runs, nodes...)), listedHosts))
+	return Plain(Names(lists.Distinct(append(runs, nodes...)), ListedHosts))
 }
 
 // unknownError explains why the wait has failed. err is the error of the last request, and may be nil.
 func (w *pauseWait) unknownError(nodes []api.UnconfirmedNode, err error) error {
 	const stays = "the pause remains in effect: repeat the command to wait again, or end the pause with yacron2 resume"
 	if err != nil {
-		return w.explain(err).withHint(stays)
+		return w.Explain(err).WithHint(stays)
 	}
-	f := failf("it is not known whether the jobs have stopped on all nodes")
-	for _, n := range lastOf(lists.Distinct(nodes), listedHosts) {
-		f = f.withHint("node %s: %s", plain(n.Node), plain(n.Reason))
+	f := Failf("it is not known whether the jobs have stopped on all nodes")
+	for _, n := range Last(lists.Distinct(nodes), ListedHosts) {
+		f = f.WithHint("node %s: %s", Plain(n.Node), Plain(n.Reason))
 	}
-	return f.withHint(stays)
+	return f.WithHint(stays)
 }

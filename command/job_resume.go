@@ -11,8 +11,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func resumeCommand(c *command) action {
-	c.describe("End the pauses of jobs", selectionUsage, `
+// ResumeCommand defines "yacron2 resume".
+func ResumeCommand(c *Command) Action {
+	c.Describe("End the pauses of jobs", SelectionUsage, `
 Ends a job's pauses on all nodes, and names any that it could not end. The job
 runs again at its next scheduled time.
 
@@ -26,7 +27,7 @@ Exit codes: 0 resumed, 1 the request failed or has reached no node that can run
 the job, or there was no pause to end on a single node or with -from, 2 invalid
 usage.`)
 	target := pauseFlags(c)
-	from := withdrawFlag(c.flags, api.PlannedPause)
+	from := withdrawFlag(c.Flags, api.PlannedPause)
 	return target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		if from.isGiven {
 			planned, err := target.planned(c, pattern, from.resolve(c.Now()))
@@ -43,53 +44,53 @@ usage.`)
 		case target.everywhere:
 			return resumeEverywhere(ctx, c)
 		}
-		if err := c.client.Resume(ctx, c.job); err != nil {
+		if err := c.Client.Resume(ctx, c.Job); err != nil {
 			return err
 		}
-		c.printf("Resumed %s %s.\n", jobs, placeText(c, target.node))
+		c.Printf("Resumed %s %s.\n", jobs, PlaceText(c, target.node))
 		return checkNodeCanRun(ctx, c, target.node)
 	})
 }
 
 // resumeMatching ends the pause of a pattern. jobs describes the pattern.
-func resumeMatching(ctx context.Context, c *command, pattern, jobs string) error {
-	result, err := c.client.ResumeLabelled(ctx, pattern, c.labels())
+func resumeMatching(ctx context.Context, c *Command, pattern, jobs string) error {
+	result, err := c.Client.ResumeLabelled(ctx, pattern, c.Labels())
 	if err != nil {
 		return err
 	}
 	err = printRemainingPauses(ctx, c, pattern, jobs, reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
-	printWarning(c.Env, result.Warning)
-	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern, Labels: c.labels()})
+	PrintWarning(c.Env, result.Warning)
+	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern, Labels: c.Labels()})
 	return cmp.Or(err, checkReach(ctx, c, pattern, result.Unreached))
 }
 
 // resumeEverywhere ends the pauses of a job on all nodes, and names the pauses that remain.
-func resumeEverywhere(ctx context.Context, c *command) error {
+func resumeEverywhere(ctx context.Context, c *Command) error {
 	before, isKnown := pausesOfJob(ctx, c)
-	result, err := c.client.ResumeAll(ctx, c.job)
+	result, err := c.Client.ResumeAll(ctx, c.Job)
 	if err != nil {
 		return err
 	}
-	c.printf("Resumed %s %s.\n", plain(c.job), reachText(result.Unreached))
+	c.Printf("Resumed %s %s.\n", Plain(c.Job), reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
-	printWarning(c.Env, result.Warning)
+	PrintWarning(c.Env, result.Warning)
 	if isKnown && len(before)+len(result.Unreached) == 0 {
-		c.warnf("no pause of %s was found: yacron2 status lists the paused jobs", c.job)
+		c.Warnf("no pause of %s was found: yacron2 status lists the paused jobs", c.Job)
 	}
 	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
 	after, _ := pausesOfJob(ctx, c)
 	remaining := lists.Map(append(unaware, after...), func(p api.Pause) string { return health.PauseText(&p) })
 	for _, pause := range lists.Distinct(remaining) {
-		c.warnf("%s is still paused %s", c.job, pause)
+		c.Warnf("%s is still paused %s", c.Job, pause)
 	}
-	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job})
+	noteLaterPeriods(ctx, c, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.Job})
 	return checkReach(ctx, c, "", result.Unreached)
 }
 
 // pausesOfJob returns the pauses of all jobs that have the name in the arguments. isKnown is false after an error.
-func pausesOfJob(ctx context.Context, c *command) (pauses []api.Pause, isKnown bool) {
-	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job})
+func pausesOfJob(ctx context.Context, c *Command) (pauses []api.Pause, isKnown bool) {
+	jobs, _ := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.Job})
 	for _, job := range jobs {
 		pauses = append(pauses, job.PausedOn...)
 		if p := job.Paused; p != nil && (p.Everywhere || len(job.PausedOn) == 0) {
@@ -101,8 +102,8 @@ func pausesOfJob(ctx context.Context, c *command) (pauses []api.Pause, isKnown b
 }
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
-func printRemainingPauses(ctx context.Context, c *command, pattern, selected, where string) error {
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.labels()})
+func printRemainingPauses(ctx context.Context, c *Command, pattern, selected, where string) error {
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Match: pattern, Labels: c.Labels()})
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}
@@ -119,17 +120,17 @@ func printRemainingPauses(ctx context.Context, c *command, pattern, selected, wh
 		paused++
 		if end := health.ResumeJob(&j, pause); !listed[end] {
 			listed[end] = true
-			rows = append(rows, []string{targetOf(cmp.Or(pause.Match, j.Name), pause.Labels).Text() + prefixed(" on ", pausedNodes(&j)), instantText(pause.Until), string(pause.By), end})
+			rows = append(rows, []string{TargetOf(cmp.Or(pause.Match, j.Name), pause.Labels).Text() + Prefixed(" on ", PausedNodes(&j)), Instant(pause.Until), string(pause.By), end})
 		}
 	}
 	if len(jobs) == 0 {
-		c.warnf("no job matches %s", targetOf(pattern, c.labels()).Text())
+		c.Warnf("no job matches %s", TargetOf(pattern, c.Labels()).Text())
 	}
 	if paused == 0 {
-		c.printf("Resumed %s %s.\n", selected, where)
+		c.Printf("Resumed %s %s.\n", selected, where)
 		return nil
 	}
-	c.printf("Resumed %s, except %s still affected by other pauses:\n", selected, count(paused, "job"))
-	c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
+	c.Printf("Resumed %s, except %s still affected by other pauses:\n", selected, Count(paused, "job"))
+	c.PrintSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	return nil
 }

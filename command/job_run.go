@@ -16,7 +16,7 @@ import (
 
 // jobRun starts a job now, or runs past firings.
 type jobRun struct {
-	*command
+	*Command
 	at          *timetext.Bound
 	from, to    *timetext.Bound
 	again, wait bool
@@ -30,11 +30,12 @@ type jobRun struct {
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
 	longest     time.Duration     // of the past firings that -from has run so far
 	output      sync.Mutex        // held while runs are followed and something is printed
-	results     []startResult     // for -format=json
+	results     []StartResult     // for -format=json
 }
 
-func runCommand(c *command) action {
-	c.describe("Start a job now, or run what it missed", "[options] JOB|PATTERN ...", `
+// RunCommand defines "yacron2 run".
+func RunCommand(c *Command) Action {
+	c.Describe("Start a job now, or run what it missed", "[options] JOB|PATTERN ...", `
 Starts a job on its owner, which is the node that would run a firing now, and
 prints the run ID. If the job has no single owner, or on a lease backend, it
 starts on the connected node.
@@ -56,25 +57,25 @@ Exit codes:
 
 With -wait for a single job and without -batch, a failed job's own exit code is
 returned, or 1 if it is 0 or missing.`)
-	return (&jobRun{command: c}).action()
+	return (&jobRun{Command: c}).action()
 }
 
 // action adds the options, and returns the action of the command.
-func (c *jobRun) action() action {
-	c.at = c.flags.bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
-	c.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
-	c.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
-	c.flags.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
-	c.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
-	c.flags.StringVar(&c.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag. With -batch, you can also list names, separated by commas.")
-	c.flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
-	c.flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
-	c.flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
-	c.flags.autoApprove(&c.autoApprove, "Do not ask before starting several jobs.")
-	c.addSelection()
-	c.formatFlag()
+func (c *jobRun) action() Action {
+	c.at = c.Flags.Bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+DateHelp)
+	c.from = c.Flags.Bound("from", "Run all firings from this `TIME` or date on, one after the other.")
+	c.to = c.Flags.Bound("to", "The `TIME` or date of the last firing to run. Now by default.")
+	c.Flags.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
+	c.set = c.Flags.Parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
+	c.Flags.StringVar(&c.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag. With -batch, you can also list names, separated by commas.")
+	c.Flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
+	c.Flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
+	c.Flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
+	c.Flags.AutoApprove(&c.autoApprove, "Do not ask before starting several jobs.")
+	c.AddSelection()
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		if c.format == formatJSON {
+		if c.Format == FormatJSON {
 			return c.executeAsJSON(ctx)
 		}
 		return c.executeSelection(ctx)
@@ -85,25 +86,25 @@ func (c *jobRun) checkFiringOptions() error {
 	at, from, to := !c.at.IsZero(), !c.from.IsZero(), !c.to.IsZero()
 	switch {
 	case at && (from || to):
-		return usagef("-at cannot be combined with -from or -to")
+		return Usagef("-at cannot be combined with -from or -to")
 	case to && !from:
-		return usagef("-to needs -from")
+		return Usagef("-to needs -from")
 	case c.again && !at && !from:
-		return usagef("-again needs -at or -from")
+		return Usagef("-again needs -at or -from")
 	}
 	return nil
 }
 
-// execute starts c.job.
+// execute starts c.Job.
 func (c *jobRun) execute(ctx context.Context) error {
 	at, from := !c.at.IsZero(), !c.from.IsZero()
 	tagged, err := c.taggedNodes(ctx)
 	if err != nil {
 		return err
 	}
-	c.several = c.node == allNodes || len(tagged) > 0 || c.batch > 0
+	c.several = c.node == AllNodes || len(tagged) > 0 || c.batch > 0
 	if c.several && (at || from) {
-		return usagef("-node all or a tag cannot be combined with -at or -from: name one node")
+		return Usagef("-node all or a tag cannot be combined with -at or -from: name one node")
 	}
 	if c.batch > 0 {
 		if err := c.checkRollTarget(ctx); err != nil {
@@ -111,7 +112,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 	}
 	if !c.several {
-		node, err := chooseNode(ctx, c.command, c.node)
+		node, err := ChooseNode(ctx, c.Command, c.node)
 		if err != nil {
 			return err
 		}
@@ -121,7 +122,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		c.node = c.owner(ctx)
 	}
 	defer c.noteLaterSteps(ctx)
-	switch err := checkParameters(ctx, c.command, c.set, at || from); {
+	switch err := checkParameters(ctx, c.Command, c.set, at || from); {
 	case err != nil:
 		return err
 	case c.several:
@@ -129,7 +130,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 	case from:
 		return c.backfill(ctx)
 	}
-	firing, err := resolveAt(ctx, c.command, *c.at, anyFiring)
+	firing, err := ResolveAt(ctx, c.Command, *c.at, AnyFiring)
 	if err != nil {
 		return err
 	}
@@ -138,36 +139,36 @@ func (c *jobRun) execute(ctx context.Context) error {
 	}
 	start, err := c.start(ctx, firing)
 	if hasRun(err) {
-		return c.explain(err).withHint("if it has failed, %s repeats it; -again repeats it in any case", c.repairLine(firing, firing))
+		return c.Explain(err).WithHint("if it has failed, %s repeats it; -again repeats it in any case", c.repairLine(firing, firing))
 	} else if err != nil {
 		return err
 	}
 	c.recordStart(c.node, firing, start, nil)
 	switch {
 	case start.Code == api.StartExcluded:
-		refusal := failf("%s did not start: %s", c.job, start.Reason)
+		refusal := Failf("%s did not start: %s", c.Job, start.Reason)
 		return c.withOwnerHint(ctx, refusal)
 	case start.State == api.StartFailed:
-		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shell.Command("why", c.job))
+		return Failf("%s did not start: %s", c.Job, start.Reason).WithHint("%s lists the attempt", shell.Command("why", c.Job))
 	case c.wait:
 		if start.State == api.StartWaiting {
-			c.hintf("%s", start.Reason)
+			c.Hintf("%s", start.Reason)
 		}
-		return exitCode(c.await(ctx, start))
+		return ExitCode(c.await(ctx, start))
 	default:
-		printStart(c.command, start, placeText(c.command, start.Node))
+		printStart(c.Command, start, PlaceText(c.Command, start.Node))
 	}
 	return nil
 }
 
 // printStart says that the job has started, or is waiting to start.
-func printStart(c *command, start api.Start, where string) {
+func printStart(c *Command, start api.Start, where string) {
 	done := "Started"
 	if start.State == api.StartWaiting {
 		done = "Accepted"
 	}
-	details := prefixed(", run ", start.RunID) + prefixed(": ", start.Reason)
-	c.printf("%s %s %s%s.\n", done, plain(c.job), where, plain(details))
+	details := Prefixed(", run ", start.RunID) + Prefixed(": ", start.Reason)
+	c.Printf("%s %s %s%s.\n", done, Plain(c.Job), where, Plain(details))
 }
 
 // start starts the job, for a firing unless at is zero.
@@ -175,7 +176,7 @@ func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
 	if at.IsZero() {
 		return c.startOn(ctx, c.node)
 	}
-	return c.client.OnNode(c.node).StartFiringWith(ctx, c.job, at, c.again, c.set)
+	return c.Client.OnNode(c.node).StartFiringWith(ctx, c.Job, at, c.again, c.set)
 }
 
 // startOn starts the job now. With -wait, it looks for the run if the answer is lost.
@@ -188,17 +189,17 @@ func (c *jobRun) startOn(ctx context.Context, node string) (api.Start, error) {
 func (c *jobRun) span(ctx context.Context) (from, to time.Time, err error) {
 	zone := time.UTC
 	if c.from.IsDate || c.to.IsDate {
-		job, err := c.client.Job(ctx, c.job)
+		job, err := c.Client.Job(ctx, c.Job)
 		if err != nil {
 			return from, to, err
 		}
-		if zone, err = zoneOf(&job); err != nil {
+		if zone, err = ZoneOf(&job); err != nil {
 			return from, to, err
 		}
 	}
 	from, to = c.from.First(zone), c.to.Last(zone)
 	if !to.IsZero() && to.Before(from) {
-		return from, to, usagef("-from is after -to: the range would run from %s back to %s", instantText(api.At(from)), instantText(api.At(to)))
+		return from, to, Usagef("-from is after -to: the range would run from %s back to %s", Instant(api.At(from)), Instant(api.At(to)))
 	}
 	if to.IsZero() || to.After(c.Now()) {
 		to = c.Now()
@@ -215,16 +216,16 @@ func (c *jobRun) firingsOfSpan(ctx context.Context) ([]time.Time, error) {
 	if err != nil {
 		return nil, err
 	}
-	next, err := c.client.Next(ctx, c.job, maxBackfill, from.Add(-time.Nanosecond))
+	next, err := c.Client.Next(ctx, c.Job, maxBackfill, from.Add(-time.Nanosecond))
 	if err != nil {
 		return nil, err
 	}
 	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(to) })
 	switch len(firings) {
 	case 0:
-		c.printf("%s was not due in that time.\n", plain(c.job))
+		c.Printf("%s was not due in that time.\n", Plain(c.Job))
 	case maxBackfill:
-		return nil, usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
+		return nil, Usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
 	}
 	return lists.Map(firings, func(f api.Firing) time.Time { return f.At.Time }), nil
 }
@@ -238,10 +239,10 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	if err := c.checkRepeat(ctx, firings...); err != nil {
 		return err
 	}
-	texts := lists.Map(firings, func(at time.Time) string { return instantText(api.At(at)) })
-	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), texts[0], texts[len(texts)-1])
+	texts := lists.Map(firings, func(at time.Time) string { return Instant(api.At(at)) })
+	c.Printf("%s of %s, from %s to %s:\n", Count(len(firings), "firing"), Plain(c.Job), texts[0], texts[len(texts)-1])
 	for _, text := range texts {
-		c.printf("  %s\n", text)
+		c.Printf("  %s\n", text)
 	}
 	undone, err := c.undoneFirings(ctx, firings[0], firings[len(firings)-1])
 	if err != nil {
@@ -254,13 +255,13 @@ func (c *jobRun) backfill(ctx context.Context) error {
 		if outcome == outcomeHasRun && undone[at.Unix()] {
 			outcome, passedOver = "has run without success, and is not repeated", append(passedOver, at)
 		}
-		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), texts[i], plain(outcome))
+		c.Printf("[%d/%d] %s  %s\n", i+1, len(firings), texts[i], Plain(outcome))
 		failed = failed || !ok
 	}
 	if len(passedOver) > 0 {
 		return c.adviseRepair(passedOver)
 	}
-	return failedIf(failed)
+	return FailedIf(failed)
 }
 
 // outcomeHasRun is the outcome of runOne for a firing that is passed over.
@@ -278,7 +279,7 @@ func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.St
 		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait+2*c.longest)); !c.Now().Before(c.giveUp) {
 			break
 		}
-		c.hintf("waiting: %s", plain(start.Reason))
+		c.Hintf("waiting: %s", Plain(start.Reason))
 		if err = c.awaitRunning(ctx); err == nil {
 			start, err = c.start(ctx, at)
 		}
@@ -297,7 +298,7 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 	case hasRun(err):
 		return outcomeHasRun, true
 	case err != nil:
-		c.report(err)
+		c.Report(err)
 		return "was not started", false
 	case start.State == api.StartFailed:
 		return "did not start: " + start.Reason, false
@@ -310,14 +311,14 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 	}
 	c.recordEnd(r)
 	c.longest = max(c.longest, c.Now().Sub(began))
-	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
+	return ExitText(r.Outcome, r.ExitCode) + Prefixed(", took ", Seconds(r.Duration)), r.Outcome == api.OutcomeSuccess
 }
 
 // awaitRunning waits until the job runs on no node, or until giveUp. It does not just try again, because each
 // refusal is recorded.
 func (c *jobRun) awaitRunning(ctx context.Context) error {
 	for c.Now().Before(c.giveUp) && timing.Sleep(ctx, 700*time.Millisecond) == nil { // not a whole second, which a schedule could keep pace with
-		if job, err := c.client.AllNodes().Job(ctx, c.job); err != nil || !job.Running {
+		if job, err := c.Client.AllNodes().Job(ctx, c.Job); err != nil || !job.Running {
 			return err
 		}
 	}

@@ -14,22 +14,22 @@ const placeholder = "<value>"
 // commandLine returns a line of the same command for the same job and agent, with the same kind of output. set is the
 // result of setOptions.
 func (c *jobRun) commandLine(options, set []string) string {
-	args := slices.Concat([]string{"yacron2"}, strings.Fields(c.name), []string{c.job}, options)
+	args := slices.Concat([]string{"yacron2"}, strings.Fields(c.Name), []string{c.Job}, options)
 	var last []string // A name that looks like an option must follow all options.
-	if shell.LooksLikeOption(c.job) {
-		args = slices.Concat([]string{"yacron2"}, strings.Fields(c.name), options)
-		last = []string{"--", shell.Join(c.job)}
+	if shell.LooksLikeOption(c.Job) {
+		args = slices.Concat([]string{"yacron2"}, strings.Fields(c.Name), options)
+		last = []string{"--", shell.Join(c.Job)}
 	}
 	if c.wait {
 		args = append(args, "-wait")
 	}
 	for _, name := range []string{"format", "address", "ca-file"} {
-		if c.flags.given(name) {
-			args = append(args, "-"+name, c.flags.Lookup(name).Value.String())
+		if c.Flags.Given(name) {
+			args = append(args, "-"+name, c.Flags.Lookup(name).Value.String())
 		}
 	}
 	words := append([]string{shell.Join(args...)}, set...)
-	if c.hasToken {
+	if c.HasToken {
 		words = append(words, "-token "+placeholder)
 	}
 	return strings.Join(append(words, last...), " ")
@@ -40,7 +40,7 @@ func (c *jobRun) commandLine(options, set []string) string {
 func setOptions(values map[string]string, hidden []string) (options []string) {
 	hidden = slices.Clone(hidden)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if value := values[name]; plain(value) != value {
+		if value := values[name]; Plain(value) != value {
 			hidden = append(hidden, name)
 		} else {
 			options = append(options, shell.Join("-set", name+"="+value))

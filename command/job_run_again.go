@@ -19,11 +19,11 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 	if !c.again {
 		return nil
 	}
-	job, err := c.client.AllNodes().Job(ctx, c.job)
+	job, err := c.Client.AllNodes().Job(ctx, c.Job)
 	if err != nil {
 		return err
 	}
-	found, err := findInheritances(ctx, c.command, &job, c.nodeOfRepeat(ctx, &job), firings, c.set)
+	found, err := findInheritances(ctx, c.Command, &job, c.nodeOfRepeat(ctx, &job), firings, c.set)
 	if err != nil {
 		return err
 	}
@@ -32,28 +32,28 @@ func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
 	}
 
 	for _, i := range found {
-		printInheritance(c.command, i)
+		printInheritance(c.Command, i)
 	}
 	for _, r := range job.RunningOn { // The API shows the values of a run only after its end.
 		if r.Trigger == "manual" && canInherit(&job, c.set) && slices.ContainsFunc(firings, r.Firing.Equal) {
-			c.warnf("a manual run of %s is still in progress: the repeat keeps any values that were set for that run", instantText(r.Firing))
+			c.Warnf("a manual run of %s is still in progress: the repeat keeps any values that were set for that run", Instant(r.Firing))
 		}
 	}
-	chain, _ := c.client.Chain(ctx, c.job, time.Time{}) // This agent cannot show the chain of another host's job.
-	return printLaterInheritances(ctx, c.command, &chain, []string{c.job}, firings)
+	chain, _ := c.Client.Chain(ctx, c.Job, time.Time{}) // This agent cannot show the chain of another host's job.
+	return printLaterInheritances(ctx, c.Command, &chain, []string{c.Job}, firings)
 }
 
 // nodeOfRepeat returns the node whose earlier runs count for a repeat, or "" if the runs of all nodes count.
 func (c *jobRun) nodeOfRepeat(ctx context.Context, job *api.Job) string {
-	if job.Host != "" || !runsOnEachNode(job) {
+	if job.Host != "" || !RunsOnEachNode(job) {
 		return job.Host
 	}
 	if c.node != "" && c.node != api.OwnerNode {
 		return c.node
 	}
-	cluster, _ := c.client.Cluster(ctx) // the start reports an error
+	cluster, _ := c.Client.Cluster(ctx) // the start reports an error
 	startsHere := cluster.Enabled && election.Selector(job.Nodes).Matches(cluster.NodeName, cluster.Tags)
-	return textIf(startsHere, cluster.NodeName)
+	return If(startsHere, cluster.NodeName)
 }
 
 // refuseRepeat returns an error with two commands: one repeats the earlier values, and one uses the defaults. found must
@@ -75,7 +75,7 @@ func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
 		}
 	}
 
-	recorded := startValues(first.run)
+	recorded := StartValues(first.run)
 	hidden := slices.DeleteFunc(slices.Clone(recorded.Unknown), func(name string) bool {
 		_, isGiven := c.set[name]
 		return isGiven || name == history.AllUnknown
@@ -93,17 +93,17 @@ func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
 	if c.at.IsZero() {
 		selected = append(boundOption("-from", c.from), boundOption("-to", c.to)...)
 	}
-	refusal := failf("the run of %s succeeded with %s: say which values the repeat should use", instantText(first.run.Firing), first.options())
+	refusal := Failf("the run of %s succeeded with %s: say which values the repeat should use", Instant(first.run.Firing), first.options())
 	if allAlike {
-		refusal = refusal.withHint("with the same values: %s", c.repeatCommand(selected, setOptions(same, hidden)))
+		refusal = refusal.WithHint("with the same values: %s", c.repeatCommand(selected, setOptions(same, hidden)))
 	} else {
-		refusal = refusal.withHint("with the same values, for that firing only: %s", c.repeatCommand(oneFiring, setOptions(same, hidden)))
+		refusal = refusal.WithHint("with the same values, for that firing only: %s", c.repeatCommand(oneFiring, setOptions(same, hidden)))
 	}
 	label := "the defaults"
 	if len(lacking) > 0 {
 		label = "different values"
 	}
-	return refusal.withHint("with %s: %s", label, c.repeatCommand(selected, setOptions(defaults, append(lacking, hidden...))))
+	return refusal.WithHint("with %s: %s", label, c.repeatCommand(selected, setOptions(defaults, append(lacking, hidden...))))
 }
 
 // isPublic reports whether a value from the command line is known not to be secret. The API does not say which parameters
@@ -125,7 +125,7 @@ func isPublic(job *api.Job, recorded api.Values, name, value string) bool {
 
 func (c *jobRun) repeatCommand(firings, set []string) string {
 	options := append(slices.Clone(firings), "-again")
-	if c.node != "" && c.flags.given("node") {
+	if c.node != "" && c.Flags.Given("node") {
 		options = append(options, "-node", c.node)
 	}
 	return c.commandLine(options, set)

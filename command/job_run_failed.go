@@ -12,16 +12,16 @@ import (
 // undoneFirings returns the Unix times of the firings in a period whose work is not done. Of the firings that a repair would
 // leave alone, it knows only the first and the last of each kind.
 func (c *jobRun) undoneFirings(ctx context.Context, first, last time.Time) (map[int64]bool, error) {
-	job, err := c.client.AllNodes().Job(ctx, c.job)
+	job, err := c.Client.AllNodes().Job(ctx, c.Job)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := c.client.RepairPlan(ctx, api.RepairQuery{
-		Jobs: []string{c.job}, Node: c.nodeOfRepeat(ctx, &job), From: first.Format(time.RFC3339), To: last.Format(time.RFC3339), Lost: true,
+	plan, err := c.Client.RepairPlan(ctx, api.RepairQuery{
+		Jobs: []string{c.Job}, Node: c.nodeOfRepeat(ctx, &job), From: first.Format(time.RFC3339), To: last.Format(time.RFC3339), Lost: true,
 	})
 	undone := make(map[int64]bool)
 	for _, w := range plan.Work {
-		if !slices.Contains(w.Steps, c.job) {
+		if !slices.Contains(w.Steps, c.Job) {
 			continue
 		}
 		undone[w.First.Unix()], undone[w.Last.Unix()] = true, true
@@ -34,11 +34,11 @@ func (c *jobRun) undoneFirings(ctx context.Context, first, last time.Time) (map[
 
 // adviseRepair returns the error of a backfill that has passed over some failed firings.
 func (c *jobRun) adviseRepair(failed []time.Time) error {
-	return failf("the command has passed over %s that had already run without success", count(len(failed), "firing")).
-		withHint("%s repeats only what has failed", c.repairLine(failed[0], failed[len(failed)-1]))
+	return Failf("the command has passed over %s that had already run without success", Count(len(failed), "firing")).
+		WithHint("%s repeats only what has failed", c.repairLine(failed[0], failed[len(failed)-1]))
 }
 
 // repairLine returns the command that repairs the job's firings in a period.
 func (c *jobRun) repairLine(first, last time.Time) string {
-	return shell.Command("repair", c.job, "-from", first.UTC().Format(time.RFC3339), "-to", last.UTC().Format(time.RFC3339))
+	return shell.Command("repair", c.Job, "-from", first.UTC().Format(time.RFC3339), "-to", last.UTC().Format(time.RFC3339))
 }

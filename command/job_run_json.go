@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// startResult is the JSON output of "run" for one node or firing.
-type startResult struct {
+// StartResult is the JSON output of "run" for one node or firing.
+type StartResult struct {
 	Job string `json:"job,omitempty"` // unless a single job is named
 	api.Start
 	Run    *api.Run `json:"run,omitempty"`    // if the command has waited for the end
@@ -26,16 +26,16 @@ func (c *jobRun) executeAsJSON(ctx context.Context) error {
 	if c.wait || backfills || c.batch > 0 {
 		c.Stdout = c.Stderr // for the job's output and the progress
 	}
-	c.results = []startResult{} // never null in JSON
+	c.results = []StartResult{} // never null in JSON
 	err := c.executeSelection(ctx)
 	c.Stdout = stdout
 	switch {
 	case len(c.results) == 0 && err != nil:
 		return err
 	case c.several || backfills || !c.namesOneJob():
-		return cmp.Or(c.json(c.results, "  "), err)
+		return cmp.Or(c.JSON(c.results, "  "), err)
 	}
-	return cmp.Or(c.json(c.results[0], "  "), err)
+	return cmp.Or(c.JSON(c.results[0], "  "), err)
 }
 
 // recordStart adds the response to a request for a node or a firing to the results. err is the error of the request.
@@ -46,14 +46,14 @@ func (c *jobRun) recordStart(node string, firing time.Time, start api.Start, err
 	if start.Firing.IsZero() {
 		start.Firing = api.At(firing)
 	}
-	c.results = append(c.results, startResult{Start: start})
+	c.results = append(c.results, StartResult{Start: start})
 }
 
 // recordEnd adds the record of a run to the result of its start.
 func (c *jobRun) recordEnd(run *api.Run) {
 	c.output.Lock()
 	defer c.output.Unlock()
-	if i := slices.IndexFunc(c.results, func(r startResult) bool { return r.RunID == run.ID }); i >= 0 {
+	if i := slices.IndexFunc(c.results, func(r StartResult) bool { return r.RunID == run.ID }); i >= 0 {
 		c.results[i].Run = run
 	}
 }

@@ -18,10 +18,10 @@ import (
 // removed, or has not joined its cluster.
 func checkMember(cluster *api.Cluster) error {
 	if cluster.Confined {
-		return failf(confinedHint)
+		return Failf(ConfinedHint)
 	}
 	if cluster.NoVote != "" && cluster.ClusterID == "" {
-		return failf("no other node can be reached: %s", cluster.NoVote)
+		return Failf("no other node can be reached: %s", cluster.NoVote)
 	}
 	return nil
 }
@@ -35,34 +35,34 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 	case err != nil:
 		return err
 	case to.exclusive && len(to.nodes) > 1 && c.batch != 1:
-		return failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", c.job).
-			withHint("specify one node, use -batch 1, or set the job's clusterPolicy to EveryNode")
+		return Failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", c.Job).
+			WithHint("specify one node, use -batch 1, or set the job's clusterPolicy to EveryNode")
 	case c.batch > 0:
 		return c.roll(ctx, to)
 	}
 	nodes := to.nodes
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
 	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.startOn(ctx, node) })
-	code := exitOK
+	code := ExitOK
 	var running []api.Start
 	for i, start := range starts {
 		c.recordStart(nodes[i], time.Time{}, start, errs[i])
 		switch {
 		case errs[i] != nil:
-			code = c.report(errs[i])
+			code = c.Report(errs[i])
 		case start.State == api.StartFailed:
-			c.errorf("%s: the job did not start: %s", start.Node, start.Reason)
-			code = exitFailed
+			c.Errorf("%s: the job did not start: %s", start.Node, start.Reason)
+			code = ExitFailed
 		case c.wait:
 			running = append(running, start)
 		default:
-			printStart(c.command, start, "on "+plain(start.Node))
+			printStart(c.Command, start, "on "+Plain(start.Node))
 		}
 	}
 	if len(running) > 0 {
 		code = max(code, c.await(ctx, running...))
 	}
-	return exitCode(code)
+	return ExitCode(code)
 }
 
 // targets are the nodes on which runOnAll starts a job.
@@ -74,19 +74,19 @@ type targets struct {
 }
 
 func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, err error) {
-	cluster, err := c.client.Cluster(ctx)
+	cluster, err := c.Client.Cluster(ctx)
 	if err != nil {
 		return to, err
 	}
 	if cluster.Confined {
-		return to, failf(confinedHint)
+		return to, Failf(ConfinedHint)
 	}
 	to.cluster = &cluster
-	all := hostsOf(namesakes(ctx, c.command, ""))
+	all := HostsOf(Namesakes(ctx, c.Command, ""))
 	if len(all) == 0 {
 		var job api.Job
 		job, all, err = c.nodesOfSharedJob(ctx, &cluster)
-		to.exclusive = job.ConcurrencyPolicy == "Forbid" && !runsOnEachNode(&job)
+		to.exclusive = job.ConcurrencyPolicy == "Forbid" && !RunsOnEachNode(&job)
 	}
 	if err == nil {
 		all, err = c.narrowTo(tagged, all)
@@ -106,7 +106,7 @@ func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, 
 
 // nodesOfSharedJob returns the job in the arguments, and the nodes on which it may run.
 func (c *jobRun) nodesOfSharedJob(ctx context.Context, cluster *api.Cluster) (job api.Job, nodes []string, err error) {
-	job, err = c.client.Job(ctx, c.job)
+	job, err = c.Client.Job(ctx, c.Job)
 	if err = cmp.Or(err, checkMember(cluster)); err != nil {
 		return job, nil, err
 	}
@@ -128,13 +128,13 @@ func (c *jobRun) withoutWithheld(ctx context.Context, cluster *api.Cluster, node
 	if len(confined) == 0 {
 		return nodes, nil
 	}
-	job, err := c.client.AllNodes().Job(ctx, c.job)
+	job, err := c.Client.AllNodes().Job(ctx, c.Job)
 	if err != nil {
 		return nil, err
 	}
 	var refused []string
-	for _, w := range healthOf(&job).Withheld {
-		c.warnf("%s does not run on %s", c.job, withheldText(w))
+	for _, w := range HealthOf(&job).Withheld {
+		c.Warnf("%s does not run on %s", c.Job, WithheldText(w))
 		refused = append(refused, w.Nodes...)
 	}
 	needsTag := job.ClusterPolicy != string(election.EveryNode)
@@ -181,10 +181,10 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 // taggedNodes returns the nodes whose tags match -node. It returns none if -node may be the name of a node, or
 // a list of names.
 func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
-	if c.node == "" || c.node == allNodes || c.node == api.OwnerNode {
+	if c.node == "" || c.node == AllNodes || c.node == api.OwnerNode {
 		return nil, nil
 	}
-	cluster, _ := c.client.Cluster(ctx) // the start reports an error
+	cluster, _ := c.Client.Cluster(ctx) // the start reports an error
 	connected := cluster.Enabled && cluster.Lease == nil && checkMember(&cluster) == nil
 	if !connected {
 		return nil, nil
@@ -201,10 +201,10 @@ func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	if len(unseen) > 0 {
-		c.warnf("the tags of %s are not known, because there is no connection", namesText(unseen, listedHosts))
+		c.Warnf("the tags of %s are not known, because there is no connection", Names(unseen, ListedHosts))
 	}
 	if len(tagged) == 0 {
-		return nil, failf("no known node has the name or the tag %q", c.node).withHint("yacron2 members lists the nodes and their tags")
+		return nil, Failf("no known node has the name or the tag %q", c.node).WithHint("yacron2 members lists the nodes and their tags")
 	}
 	return tagged, nil
 }
@@ -253,14 +253,14 @@ func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string
 // narrowTo returns those of the job's nodes that -node selects. tagged is the result of taggedNodes.
 func (c *jobRun) narrowTo(tagged, nodes []string) ([]string, error) {
 	switch {
-	case c.node == allNodes:
+	case c.node == AllNodes:
 		return nodes, nil
 	case len(tagged) == 0:
 		return c.listedNodes(nodes)
 	}
 	both := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(tagged, node) })
 	if len(both) == 0 {
-		return nil, failf("%s is not configured to run on any node with the tag %q", c.job, c.node).withHint("it runs on %s", namesText(nodes, listedHosts))
+		return nil, Failf("%s is not configured to run on any node with the tag %q", c.Job, c.node).WithHint("it runs on %s", Names(nodes, ListedHosts))
 	}
 	return both, nil
 }
@@ -272,13 +272,13 @@ func (c *jobRun) listedNodes(nodes []string) ([]string, error) {
 	}
 	names := strings.Split(strings.TrimSuffix(c.node, ","), ",")
 	if slices.Contains(names, "") {
-		return nil, usagef("-node=%s: the list contains an empty name", c.node)
+		return nil, Usagef("-node=%s: the list contains an empty name", c.node)
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
 	eligible := lists.Set(nodes)
 	if others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return eligible[name] }); len(others) > 0 {
-		return nil, failf("%s is not configured to run on a host named %s", c.job, namesText(others, listedHosts)).withHint("it runs on %s", namesText(nodes, listedHosts))
+		return nil, Failf("%s is not configured to run on a host named %s", c.Job, Names(others, ListedHosts)).WithHint("it runs on %s", Names(nodes, ListedHosts))
 	}
 	return names, nil
 }
@@ -288,7 +288,7 @@ func nodeOption(cluster *api.Cluster, hosts []string) string {
 	list := strings.Join(hosts, ",")
 	tags, _ := tagsByNode(cluster)
 	selectsOthers := slices.ContainsFunc(selectedBy(list, cluster, tags), func(node string) bool { return node != list })
-	if selectsOthers || list == allNodes || list == api.OwnerNode {
+	if selectsOthers || list == AllNodes || list == api.OwnerNode {
 		return list + "," // A list contains only names.
 	}
 	return list

@@ -27,11 +27,11 @@ func TestJobRunTakesATag(t *testing.T) {
 	defer server.Close()
 	const unseen = "warning: the tags of away:9443 are not known, because there is no connection\n"
 	for node, want := range map[string]result{
-		"web":    {exitOK, "Started j on w1.\nStarted j on w2.\n", unseen},
-		"web+eu": {exitOK, "Started j on w2.\n", unseen},
-		"db":     {exitOK, "Started j on db.\n", ""},
-		"old":    {exitFailed, "", `is not configured to run on any node with the tag "old"`},
-		"wbe":    {exitFailed, "", `no known node has the name or the tag "wbe"`},
+		"web":    {ExitOK, "Started j on w1.\nStarted j on w2.\n", unseen},
+		"web+eu": {ExitOK, "Started j on w2.\n", unseen},
+		"db":     {ExitOK, "Started j on db.\n", ""},
+		"old":    {ExitFailed, "", `is not configured to run on any node with the tag "old"`},
+		"wbe":    {ExitFailed, "", `no known node has the name or the tag "wbe"`},
 	} {
 		t.Run(node, func(t *testing.T) {
 			got := run(t, nil, "job", "run", "j", "-node", node, "-address", server.URL)
@@ -45,5 +45,5 @@ func TestJobRunTakesATag(t *testing.T) {
 
 func TestJobRunSaysWhatStartsAJobOfOtherNodes(t *testing.T) {
 	env := runningAgent(t, "jobs: [{name: j, schedule: manual, command: x, nodes: [web]}]")
-	run(t, env, "job", "run", "j").expect(t, exitFailed, nil, []string{"hint: yacron2 run j -node owner"})
+	run(t, env, "job", "run", "j").expect(t, ExitFailed, nil, []string{"hint: yacron2 run j -node owner"})
 }

@@ -103,7 +103,7 @@ func (o *outage) run(t *testing.T, options string) result {
 	handle("GET /jobs/j/runs/{id}/logs", o.logs)
 	server := httptest.NewServer(agentHandler(mux.ServeHTTP))
 	defer server.Close()
-	return runWithClock(o.now, map[string]string{envAddress: server.URL}, strings.Fields("job run j "+options)...)
+	return runWithClock(o.now, map[string]string{EnvAddress: server.URL}, strings.Fields("job run j "+options)...)
 }
 
 func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any {
@@ -111,7 +111,7 @@ func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any 
 		o.fail(w)
 		return nil
 	}
-	o.starts = append(o.starts, node+textIf(o.isOn(), " during the outage"))
+	o.starts = append(o.starts, node+If(o.isOn(), " during the outage"))
 	if o.beginAt(answerLost) {
 		o.fail(w)
 		return nil
@@ -218,9 +218,9 @@ func TestRollSurvivesAnOutage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var results []startResult
+			var results []StartResult
 			c.run(t, "-node web -batch 1 -max-failures 1 -format=json").decode(t, &results)
-			assert.Equal(t, strings.Fields(c.results), lists.Map(results, func(r startResult) string { return r.Result }), "results")
+			assert.Equal(t, strings.Fields(c.results), lists.Map(results, func(r StartResult) string { return r.Result }), "results")
 			assert.Equal(t, strings.Split(c.started, ","), c.starts, "starts")
 		})
 	}
@@ -232,7 +232,7 @@ func TestWaitPrintsEachLineOnceDespiteAnOutage(t *testing.T) {
 		for _, ofVoter := range []bool{false, true} {
 			o := &outage{begins: begins, lasts: 2 * time.Minute, ofVoter: ofVoter}
 			got := o.run(t, "-node a -wait")
-			got.requireCode(t, exitOK)
+			got.requireCode(t, ExitOK)
 			assert.Equal(t, "line 1\nline 2\n", got.out, "output after an outage %s, of the voter: %t", begins, ofVoter)
 			require.Equal(t, []string{"a"}, o.starts, "starts")
 		}
@@ -250,7 +250,7 @@ func TestWaitPrintsTheOutputAfterAnUpgrade(t *testing.T) {
 func TestWaitGivesUpAfterFiveMinutes(t *testing.T) {
 	t.Parallel()
 	o := &outage{begins: duringRun, lasts: time.Hour}
-	o.run(t, "-node a -wait").expect(t, exitFailed, []string{"line 1"}, []string{"lost the connection to a", "the result of run a is unknown"})
+	o.run(t, "-node a -wait").expect(t, ExitFailed, []string{"line 1"}, []string{"lost the connection to a", "the result of run a is unknown"})
 	assert.Equal(t, 6*time.Minute, o.elapsed, "time of the first attempt after the limit")
 }
 
@@ -264,21 +264,21 @@ func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
 		runs    []api.Run
 		want    int
 	}{
-		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, exitOK},
-		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, exitFailed},
-		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, exitFailed},
-		"additional values":   {"", []api.Run{with("a", "1")}, exitFailed},
-		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, exitFailed},
-		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, exitFailed},
-		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, exitFailed},
-		"only an earlier run": {"", []api.Run{}, exitFailed},
+		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, ExitOK},
+		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, ExitFailed},
+		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, ExitFailed},
+		"additional values":   {"", []api.Run{with("a", "1")}, ExitFailed},
+		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, ExitFailed},
+		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, ExitFailed},
+		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, ExitFailed},
+		"only an earlier run": {"", []api.Run{}, ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := &outage{begins: answerLost, lasts: -1, step: 4 * time.Second, newRuns: c.runs}
 			got := o.run(t, "-node a -wait "+c.options)
 			got.requireCode(t, c.want)
-			if c.want == exitFailed {
+			if c.want == ExitFailed {
 				assert.Contains(t, got.err, "the result is unknown (yacron2 job history j -node a shows the runs)")
 			}
 		})
@@ -286,12 +286,12 @@ func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
 }
 
 func TestWaitReplacesASilentStream(t *testing.T) {
-	usual := streamPatience
-	streamPatience = time.Second
-	t.Cleanup(func() { streamPatience = usual })
+	usual := StreamPatience
+	StreamPatience = time.Second
+	t.Cleanup(func() { StreamPatience = usual })
 
 	got := (&outage{stalls: true}).run(t, "-node a -wait")
-	got.requireCode(t, exitOK)
+	got.requireCode(t, ExitOK)
 	assert.Equal(t, "line 1\nline 2\n", got.out, "output")
 	assert.NotContains(t, got.err, "lost the connection", "A job may just be quiet.")
 }

@@ -36,7 +36,7 @@ type runWaiter struct {
 func (c *jobRun) waitForRun(ctx context.Context, start api.Start) (*api.Run, error) {
 	w := runWaiter{jobRun: c, start: start, lastAnswer: c.Now()}
 	w.out = runOutput{jobRun: c, run: start.RunID, prefix: c.prefixOf(start)}
-	var pause retryPause
+	var pause RetryPause
 	for {
 		// Follow the output again even after its end, because an agent that is upgraded also ends the stream.
 		if err := w.followOutput(ctx); err != nil {
@@ -45,7 +45,7 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start) (*api.Run, err
 		if run, err := w.result(ctx); run != nil || err != nil {
 			return run, err
 		}
-		if err := pause.sleep(ctx); err != nil {
+		if err := pause.Sleep(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -60,7 +60,7 @@ func (w *runWaiter) followOutput(ctx context.Context) error {
 		return w.out.take(ctx, line)
 	}
 	end, err := untilSilent(ctx, take, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
-		return w.client.RunLogs(ctx, w.job, w.start.RunID, w.start.Node, take)
+		return w.Client.RunLogs(ctx, w.Job, w.start.RunID, w.start.Node, take)
 	})
 	// An agent that has just restarted may not know the jobs of other hosts yet.
 	jobIsMissing := w.wasBroken && api.StatusOf(err) == http.StatusNotFound
@@ -69,7 +69,7 @@ func (w *runWaiter) followOutput(ctx context.Context) error {
 		return ctx.Err()
 	case w.out.writeErr != nil:
 		return w.out.writeErr
-	case err != nil && !mayRecover(err) && !jobIsMissing:
+	case err != nil && !MayRecover(err) && !jobIsMissing:
 		return err
 	}
 
@@ -80,7 +80,7 @@ func (w *runWaiter) followOutput(ctx context.Context) error {
 		w.lastAnswer = w.Now()
 	}
 	if isSilent {
-		w.client.Close() // The idle connections may have stalled too.
+		w.Client.Close() // The idle connections may have stalled too.
 	}
 	if !w.outputEnded {
 		w.recordDue = w.Now().Add(recordTimeout)
@@ -99,7 +99,7 @@ func (w *runWaiter) followOutput(ctx context.Context) error {
 func (w *runWaiter) result(ctx context.Context) (*api.Run, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute) // The client does not limit the wait for the body.
 	defer cancel()
-	record, err := w.client.OnNode(w.start.Node).RunRecord(ctx, w.job, w.start.RunID)
+	record, err := w.Client.OnNode(w.start.Node).RunRecord(ctx, w.Job, w.start.RunID)
 	now := w.Now()
 	isMissing := api.StatusOf(err) == http.StatusNotFound
 	switch {
@@ -111,7 +111,7 @@ func (w *runWaiter) result(ctx context.Context) (*api.Run, error) {
 		if w.outputEnded && now.After(w.recordDue) {
 			return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", w.start.RunID)
 		}
-	case err != nil && !mayRecover(err):
+	case err != nil && !MayRecover(err):
 		return nil, err
 	default:
 		w.recordDue = now.Add(recordTimeout)
@@ -151,5 +151,5 @@ func (w *runWaiter) isFinal(run *api.Run) bool {
 func (c *jobRun) printWarning(format string, args ...any) {
 	c.output.Lock()
 	defer c.output.Unlock()
-	c.warnf(format, args...)
+	c.Warnf(format, args...)
 }

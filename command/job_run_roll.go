@@ -18,7 +18,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// What has become of a host in a roll. These are the values of startResult.Result.
+// What has become of a host in a roll. These are the values of StartResult.Result.
 const (
 	rollSucceeded = "succeeded"
 	rollFailed    = "failed"
@@ -29,62 +29,62 @@ const (
 
 // rolledHost is one host of a roll.
 type rolledHost struct {
-	startResult
+	StartResult
 	detail   string // explains Result
 	agentErr error  // why the command gave up waiting for the connected agent before the start
 }
 
 // checkRollOptions rejects invalid uses of -batch and -max-failures.
 func (c *jobRun) checkRollOptions() error {
-	rolls := c.flags.given("batch")
+	rolls := c.Flags.Given("batch")
 	switch {
-	case !rolls && c.flags.given("max-failures"):
-		return usagef("-max-failures needs -batch")
+	case !rolls && c.Flags.Given("max-failures"):
+		return Usagef("-max-failures needs -batch")
 	case !rolls:
 		return nil
 	case c.batch < 1:
-		return usagef("-batch=%d: must be a number above 0", c.batch)
+		return Usagef("-batch=%d: must be a number above 0", c.batch)
 	case c.maxFailures < 0:
-		return usagef("-max-failures=%d: must not be negative", c.maxFailures)
+		return Usagef("-max-failures=%d: must not be negative", c.maxFailures)
 	case !c.at.IsZero() || !c.from.IsZero():
-		return usagef("-batch cannot be combined with -at or -from")
+		return Usagef("-batch cannot be combined with -at or -from")
 	case c.node == "" || c.node == api.OwnerNode:
-		return usagef("-batch needs -node with a tag, a list of hosts, or all")
+		return Usagef("-batch needs -node with a tag, a list of hosts, or all")
 	}
 	return nil
 }
 
 // checkRollTarget returns an error unless -node selects hosts that the connected agent can reach.
 func (c *jobRun) checkRollTarget(ctx context.Context) error {
-	cluster, err := c.client.Cluster(ctx)
+	cluster, err := c.Client.Cluster(ctx)
 	switch {
 	case err != nil:
 		return err
 	case cluster.Lease != nil:
 		return errNoConnections
-	case c.node == allNodes:
+	case c.node == AllNodes:
 		return nil
 	case !cluster.Enabled:
-		return usagef("-node=%s: the agent is not part of a cluster, so -batch needs -node all", c.node)
+		return Usagef("-node=%s: the agent is not part of a cluster, so -batch needs -node all", c.node)
 	}
 	return checkMember(&cluster)
 }
 
 // roll runs the job on its hosts in the order of their names, on at most -batch of them at a time.
 func (c *jobRun) roll(ctx context.Context, to targets) error {
-	ctx, stop := untilStopped(ctx)
+	ctx, stop := UntilStopped(ctx)
 	defer stop()
 	if c.wait {
-		noteUncaptured(ctx, c.command)
+		NoteUncaptured(ctx, c.Command)
 	}
 
-	c.printf("Running %s on %s, %d at a time.\n", plain(c.job), count(len(to.nodes), "host"), c.batch)
+	c.Printf("Running %s on %s, %d at a time.\n", Plain(c.Job), Count(len(to.nodes), "host"), c.batch)
 	hosts := c.runInBatches(ctx, to)
 	for _, node := range to.away {
 		hosts = append(hosts, notStartedOn(node, rollAway))
 	}
 	slices.SortFunc(hosts, func(a, b rolledHost) int { return cmp.Compare(a.Node, b.Node) })
-	c.results = lists.Map(hosts, func(h rolledHost) startResult { return h.startResult })
+	c.results = lists.Map(hosts, func(h rolledHost) StartResult { return h.StartResult })
 	return c.reportRoll(to.cluster, hosts, ctx.Err() != nil)
 }
 
@@ -117,7 +117,7 @@ func (c *jobRun) runInBatches(ctx context.Context, to targets) (hosts []rolledHo
 		}
 		agentIsGone = agentIsGone || host.agentErr != nil
 		if ctx.Err() == nil && host.Result != rollNotTried {
-			c.printProgress("[%d/%d] %s: %s", len(hosts), len(nodes), host.Node, join(": ", host.Result, host.detail))
+			c.printProgress("[%d/%d] %s: %s", len(hosts), len(nodes), host.Node, Join(": ", host.Result, host.detail))
 		}
 	}
 	for _, node := range nodes[started:] {
@@ -127,7 +127,7 @@ func (c *jobRun) runInBatches(ctx context.Context, to targets) (hosts []rolledHo
 }
 
 func notStartedOn(node, result string) rolledHost {
-	return rolledHost{startResult: startResult{Start: api.Start{State: result, Node: node}, Result: result}}
+	return rolledHost{StartResult: StartResult{Start: api.Start{State: result, Node: node}, Result: result}}
 }
 
 // runOnHost starts the job on one host, and waits until the run or ctx has ended.
@@ -142,15 +142,15 @@ func (c *jobRun) runOnHost(ctx context.Context, node string, wasConnected, takes
 	switch {
 	case errors.Is(err, errStartUnknown):
 		start = api.Start{State: api.StartFailed, Node: node, Code: api.StartUnconfirmed, Reason: err.Error()}
-		return rolledHost{startResult: startResult{Start: start, Result: rollFailed}, detail: start.Reason}
+		return rolledHost{StartResult: StartResult{Start: start, Result: rollFailed}, detail: start.Reason}
 	case errors.Is(err, context.Canceled):
 		return notStartedOn(node, rollNotTried)
 	case err != nil && c.hasGoneAway(ctx, node):
 		return notStartedOn(node, rollAway)
 	case err != nil:
-		start = api.Start{State: api.StartFailed, Node: node, Code: api.CodeOf(err), Reason: c.explain(err).text}
+		start = api.Start{State: api.StartFailed, Node: node, Code: api.CodeOf(err), Reason: c.Explain(err).Text}
 	}
-	host := rolledHost{startResult: startResult{Start: start, Result: rollFailed}}
+	host := rolledHost{StartResult: StartResult{Start: start, Result: rollFailed}}
 	if start.State == api.StartFailed {
 		host.detail = "the job did not start: " + start.Reason
 		return host
@@ -162,13 +162,13 @@ func (c *jobRun) runOnHost(ctx context.Context, node string, wasConnected, takes
 	case err != nil && ctx.Err() != nil:
 		host.Result = rollRunning
 	case err != nil:
-		host.Reason = c.explain(err).text
+		host.Reason = c.Explain(err).Text
 		host.detail = host.Reason
 	case host.Run.Outcome == api.OutcomeSuccess:
 		host.Result = rollSucceeded
-		host.detail = prefixed("took ", secondsText(host.Run.Duration))
+		host.detail = Prefixed("took ", Seconds(host.Run.Duration))
 	default:
-		host.detail = cmp.Or(causeText(host.Run), host.Run.Outcome)
+		host.detail = cmp.Or(CauseText(host.Run), host.Run.Outcome)
 	}
 	return host
 }
@@ -180,7 +180,7 @@ const rejoinPatience = 30 * time.Second
 // awaitHost waits until the connected agent answers, and reports whether that agent can reach a host. It also waits for the
 // host if wasConnected is set. The error says that the agent has not returned, or that ctx has ended.
 func (c *jobRun) awaitHost(ctx context.Context, node string, wasConnected bool) (reachable bool, err error) {
-	var pause retryPause
+	var pause RetryPause
 	began := c.Now()
 	agentReturned := began
 	for {
@@ -195,7 +195,7 @@ func (c *jobRun) awaitHost(ctx context.Context, node string, wasConnected bool) 
 		case !hostIsGone, !wasConnected, c.Now().Sub(agentReturned) > rejoinPatience:
 			return err == nil, nil
 		}
-		if err := pause.sleep(ctx); err != nil {
+		if err := pause.Sleep(ctx); err != nil {
 			return false, err
 		}
 	}
@@ -225,7 +225,7 @@ func (c *jobRun) startOnHost(ctx context.Context, node string, reachable, takesO
 
 // hasGoneAway reports whether a node is a worker that may be away, and has left since the roll began.
 func (c *jobRun) hasGoneAway(ctx context.Context, node string) bool {
-	cluster, _ := c.client.Cluster(ctx) // If the agent cannot be asked, the host has failed.
+	cluster, _ := c.Client.Cluster(ctx) // If the agent cannot be asked, the host has failed.
 	return isAway(&cluster, node)
 }
 
@@ -233,7 +233,7 @@ func (c *jobRun) hasGoneAway(ctx context.Context, node string) bool {
 func (c *jobRun) printProgress(format string, args ...any) {
 	c.output.Lock()
 	defer c.output.Unlock()
-	c.printf("%s\n", plain(fmt.Sprintf(format, args...)))
+	c.Printf("%s\n", Plain(fmt.Sprintf(format, args...)))
 }
 
 // reportRoll names all hosts on which the job has not succeeded, and returns the exit code.
@@ -244,10 +244,10 @@ func (c *jobRun) reportRoll(cluster *api.Cluster, hosts []rolledHost, interrupte
 		byResult[host.Result] = append(byResult[host.Result], host.Node)
 		agentErr = cmp.Or(agentErr, host.agentErr)
 	}
-	c.printf("\n%s succeeded on %d of %s.\n", plain(c.job), len(byResult[rollSucceeded]), count(len(hosts), "host"))
+	c.Printf("\n%s succeeded on %d of %s.\n", Plain(c.Job), len(byResult[rollSucceeded]), Count(len(hosts), "host"))
 	for _, line := range [][2]string{{"Failed", rollFailed}, {"Still running", rollRunning}, {"Away", rollAway}, {"Not tried", rollNotTried}} {
 		if nodes := byResult[line[1]]; len(nodes) > 0 {
-			c.printf("%s: %s\n", line[0], plain(strings.Join(nodes, ", ")))
+			c.Printf("%s: %s\n", line[0], Plain(strings.Join(nodes, ", ")))
 		}
 	}
 
@@ -256,21 +256,21 @@ func (c *jobRun) reportRoll(cluster *api.Cluster, hosts []rolledHost, interrupte
 	switch {
 	case interrupted:
 		for _, node := range byResult[rollRunning] {
-			c.hintf("the run continues: %s ends it", shell.Command("cancel", c.job, "-node", node))
+			c.Hintf("the run continues: %s ends it", shell.Command("cancel", c.Job, "-node", node))
 		}
 		if len(untried) > 0 {
-			c.hintf("%s", c.continuation(cluster, untried))
+			c.Hintf("%s", c.continuation(cluster, untried))
 		}
-		return exitCode(exitInterrupted)
+		return ExitCode(ExitInterrupted)
 	case agentErr != nil:
-		return failf("stopped: %v", agentErr).withHint("%s", c.continuation(cluster, untried))
+		return Failf("stopped: %v", agentErr).WithHint("%s", c.continuation(cluster, untried))
 	case len(untried) > 0:
-		return failf("stopped, because %s failed and -max-failures is %d", count(failures, "host"), c.maxFailures).
-			withHint("%s", c.continuation(cluster, untried))
+		return Failf("stopped, because %s failed and -max-failures is %d", Count(failures, "host"), c.maxFailures).
+			WithHint("%s", c.continuation(cluster, untried))
 	case len(byResult[rollAway]) == len(hosts):
-		return failf("%s has not run, because all of its hosts are away", c.job)
+		return Failf("%s has not run, because all of its hosts are away", c.Job)
 	}
-	return failedIf(failures > 0)
+	return FailedIf(failures > 0)
 }
 
 // continuation returns the hint that continues a roll. It omits the values of -set, because they may be secret.

@@ -14,37 +14,37 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 	if err := c.checkOptions(); err != nil {
 		return err
 	}
-	c.selection = c.selection.PreferNames(func(name string) bool { return isJob(ctx, c.command, name) })
+	c.Selection = c.Selection.PreferNames(func(name string) bool { return IsJob(ctx, c.Command, name) })
 	if c.namesOneJob() {
-		c.job = c.selection.Patterns[0]
+		c.Job = c.Selection.Patterns[0]
 		return c.execute(ctx)
 	}
 	names, err := c.selectedNames(ctx)
 	if err != nil {
 		return err
 	}
-	if len(names) > 1 && !c.selection.HasOnlyNames() && !c.autoApprove {
+	if len(names) > 1 && !c.Selection.HasOnlyNames() && !c.autoApprove {
 		for _, name := range names {
-			c.notef("  %s", name)
+			c.Notef("  %s", name)
 		}
-		if !c.isApproved("Start these "+count(len(names), "job")+"?", "start them") {
-			return failf("nothing was started")
+		if !c.IsApproved("Start these "+Count(len(names), "job")+"?", "start them") {
+			return Failf("nothing was started")
 		}
 	}
 	failed := false
 	for _, name := range names {
 		code := c.executeOne(ctx, name)
-		if code == exitInterrupted {
-			return exitCode(code)
+		if code == ExitInterrupted {
+			return ExitCode(code)
 		}
-		failed = failed || code != exitOK
+		failed = failed || code != ExitOK
 	}
-	return failedIf(failed)
+	return FailedIf(failed)
 }
 
 func (c *jobRun) checkOptions() error {
-	if len(c.selection.Patterns)+len(c.selection.Labels) == 0 {
-		return usagef("a job name is required")
+	if len(c.Selection.Patterns)+len(c.Selection.Labels) == 0 {
+		return Usagef("a job name is required")
 	}
 	if err := c.checkRollOptions(); err != nil {
 		return err
@@ -53,45 +53,45 @@ func (c *jobRun) checkOptions() error {
 		return err
 	}
 	if c.wait && !c.from.IsZero() {
-		return usagef("-from already waits for each run: omit -wait")
+		return Usagef("-from already waits for each run: omit -wait")
 	}
 	return nil
 }
 
 func (c *jobRun) namesOneJob() bool {
-	return c.selection.HasOnlyNames() && len(c.selection.Patterns) == 1
+	return c.Selection.HasOnlyNames() && len(c.Selection.Patterns) == 1
 }
 
 // selectedNames returns the names of the selected jobs of all hosts. A misspelled name is an error, so that none of the jobs
 // is started.
 func (c *jobRun) selectedNames(ctx context.Context) ([]string, error) {
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
 	if err != nil {
 		return nil, err
 	}
-	if err := c.checkSelection(ctx, jobs, nil); err != nil {
+	if err := c.CheckSelection(ctx, jobs, nil); err != nil {
 		return nil, err
 	}
-	jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.selects(j) })
+	jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !c.Selects(j) })
 	if len(jobs) == 0 {
-		return nil, failf("nothing was started, because no job is selected")
+		return nil, Failf("nothing was started, because no job is selected")
 	}
-	return lists.Distinct(jobNames(jobs)), nil
+	return lists.Distinct(JobNames(jobs)), nil
 }
 
 // executeOne starts one job of several, prints its error, and adds its results to those of c. It returns the exit code.
 func (c *jobRun) executeOne(ctx context.Context, name string) int {
-	own := *c.command
-	own.job = name
+	own := *c.Command
+	own.Job = name
 	one := &jobRun{
-		command: &own, at: c.at, from: c.from, to: c.to, again: c.again, wait: c.wait,
+		Command: &own, at: c.at, from: c.from, to: c.to, again: c.again, wait: c.wait,
 		set: maps.Clone(c.set), node: c.node, batch: c.batch, maxFailures: c.maxFailures,
 	}
 	if c.wait || c.batch > 0 {
-		c.notef("%s:", name) // The job's output does not name the job.
+		c.Notef("%s:", name) // The job's output does not name the job.
 	}
 	err := one.execute(ctx)
-	code := own.report(err)
+	code := own.Report(err)
 	if len(one.results) == 0 && err != nil {
 		one.recordStart(one.node, c.at.Time, api.Start{}, err)
 	}

@@ -11,18 +11,18 @@ import (
 
 func TestRunStartsASelection(t *testing.T) {
 	w := workshop{t: t, env: runningAgent(t, labelledJobs)}
-	w.run("run").expect(t, exitMisuse, nil, []string{"a job name is required"})
-	w.run("run export-*").expect(t, exitFailed, nil, []string{"  export-a\n  export-b\n", "pass -auto-approve", "nothing was started"})
-	w.answer("no\n", "run -label team=billing").expect(t, exitFailed, nil, []string{"nothing was started"})
-	w.run("run export-a exprot-b").expect(t, exitFailed, nil, []string{"exprot-b"})
-	w.run("run none-*").expect(t, exitFailed, nil, []string{"no job is selected"})
-	assert.Empty(t, runJSON[[]api.RunRecord](t, w.env, "runs", exitOK), "runs after the refusals")
+	w.run("run").expect(t, ExitMisuse, nil, []string{"a job name is required"})
+	w.run("run export-*").expect(t, ExitFailed, nil, []string{"  export-a\n  export-b\n", "pass -auto-approve", "nothing was started"})
+	w.answer("no\n", "run -label team=billing").expect(t, ExitFailed, nil, []string{"nothing was started"})
+	w.run("run export-a exprot-b").expect(t, ExitFailed, nil, []string{"exprot-b"})
+	w.run("run none-*").expect(t, ExitFailed, nil, []string{"no job is selected"})
+	assert.Empty(t, runJSON[[]api.RunRecord](t, w.env, "runs", ExitOK), "runs after the refusals")
 
-	w.answer("yes\n", "run export-*").expect(t, exitOK, []string{"Started export-a", "Started export-b"}, []string{"Start these 2 jobs?"})
-	w.run("run -label team=data").expect(t, exitOK, []string{"Started export-b"}, nil)
-	w.run("run export-a export-b").expect(t, exitOK, []string{"Started export-a", "Started export-b"}, nil)
+	w.answer("yes\n", "run export-*").expect(t, ExitOK, []string{"Started export-a", "Started export-b"}, []string{"Start these 2 jobs?"})
+	w.run("run -label team=data").expect(t, ExitOK, []string{"Started export-b"}, nil)
+	w.run("run export-a export-b").expect(t, ExitOK, []string{"Started export-a", "Started export-b"}, nil)
 
-	results := runJSON[[]startResult](t, w.env, "run -wait -auto-approve -label team=billing", exitFailed)
-	outcomes := lists.Map(results, func(r startResult) string { return r.Job + " " + r.Run.Outcome })
+	results := runJSON[[]StartResult](t, w.env, "run -wait -auto-approve -label team=billing", ExitFailed)
+	outcomes := lists.Map(results, func(r StartResult) string { return r.Job + " " + r.Run.Outcome })
 	assert.Equal(t, []string{"invoices failure", "export-a success"}, outcomes, "results")
 }

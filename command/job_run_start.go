@@ -24,7 +24,7 @@ var errStartUnknown = errors.New("it is not known whether the job has started")
 // a run that does not exist, because that request takes the same path as a start and changes nothing.
 func (c *jobRun) ping(ctx context.Context, node string) error {
 	_, err := untilSilent(ctx, func(api.LogLine) error { return nil }, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
-		return c.client.RunLogs(ctx, c.job, "none", node, take)
+		return c.Client.RunLogs(ctx, c.Job, "none", node, take)
 	})
 	if node == "" && api.StatusOf(err) == http.StatusNotFound {
 		return nil
@@ -46,22 +46,22 @@ func (c *jobRun) startNow(ctx context.Context, node string, reachable bool) (sta
 	// An interrupt must not abandon the request, because the response says whether the job has started.
 	request := context.WithoutCancel(ctx)
 	if len(c.set) > 0 || node != "" {
-		start, err = c.client.StartWith(request, c.job, node, c.set)
+		start, err = c.Client.StartWith(request, c.Job, node, c.set)
 	} else {
-		start, err = c.client.StartRun(request, c.job)
+		start, err = c.Client.StartRun(request, c.Job)
 	}
-	if err == nil || !reachable || !mayRecover(err) {
+	if err == nil || !reachable || !MayRecover(err) {
 		return start, err
 	}
 
-	place := cmp.Or(node, c.client.Address())
+	place := cmp.Or(node, c.Client.Address())
 	c.printWarning("the start on %s was not confirmed: looking for its run", place)
 	if start, ok := c.findStart(ctx, search); ok {
 		return start, nil
 	}
-	history := shell.Command("job history", c.job, optionWords("-node", node)...)
+	history := shell.Command("job history", c.Job, OptionWords("-node", node)...)
 	return start, fmt.Errorf("%w on %s, so the result is unknown (%s shows the runs): %s",
-		errStartUnknown, place, history, c.explain(err).text)
+		errStartUnknown, place, history, c.Explain(err).Text)
 }
 
 // startSearch holds what is known about a start before its request is sent.
@@ -73,7 +73,7 @@ type startSearch struct {
 
 // prepareSearch notes the existing runs. Start times alone cannot tell them from a new run, because clocks differ.
 func (c *jobRun) prepareSearch(ctx context.Context, node string) startSearch {
-	why, err := c.client.OnNode(node).AllNodes().Why(ctx, c.job, time.Time{})
+	why, err := c.Client.OnNode(node).AllNodes().Why(ctx, c.Job, time.Time{})
 	search := startSearch{node: node, asked: c.Now()}
 	if err == nil {
 		search.earlier = make(map[string]bool)
@@ -97,7 +97,7 @@ func runsIn(why *api.Why) []api.Run {
 func (s *startSearch) candidates(why *api.Why) []api.Run {
 	return slices.DeleteFunc(runsIn(why), func(r api.Run) bool {
 		isSameKind := r.Node == cmp.Or(s.node, why.Node) && r.Trigger == "manual" && r.Firing.IsZero()
-		isEarlier := s.earlier[r.ID] || r.StartedAt.Before(s.asked.Add(-clockMargin))
+		isEarlier := s.earlier[r.ID] || r.StartedAt.Before(s.asked.Add(-ClockMargin))
 		return !isSameKind || isEarlier
 	})
 }
@@ -106,11 +106,11 @@ func (s *startSearch) candidates(why *api.Why) []api.Run {
 // only candidate, and must have the requested values. The API shows them only after the end of the run, so findStart
 // waits for that too.
 func (c *jobRun) findStart(ctx context.Context, search startSearch) (start api.Start, ok bool) {
-	var pause retryPause
+	var pause RetryPause
 	var announce sync.Once
 	giveUp := c.Now().Add(hostPatience)
-	for answered := false; c.Now().Before(giveUp) && pause.sleep(ctx) == nil; {
-		why, err := c.client.OnNode(search.node).AllNodes().Why(ctx, c.job, time.Time{})
+	for answered := false; c.Now().Before(giveUp) && pause.Sleep(ctx) == nil; {
+		why, err := c.Client.OnNode(search.node).AllNodes().Why(ctx, c.Job, time.Time{})
 		runs := search.candidates(&why)
 		if search.earlier != nil && len(runs) == 1 && hasEndedWith(&runs[0], c.set) {
 			return api.Start{State: api.StartStarted, Node: runs[0].Node, RunID: runs[0].ID}, true
@@ -139,6 +139,6 @@ func hasEndedWith(run *api.Run, set map[string]string) bool {
 	if run.Outcome == "" || run.Outcome == api.OutcomeLost {
 		return false
 	}
-	values := startValues(run)
+	values := StartValues(run)
 	return len(values.Unknown) == 0 && maps.Equal(values.Set, set)
 }

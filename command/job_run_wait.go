@@ -20,7 +20,7 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	noteUncaptured(ctx, c.command)
+	NoteUncaptured(ctx, c.Command)
 	var followers sync.WaitGroup
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -29,7 +29,7 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 	for _, run := range runs {
 		followers.Go(func() { codes <- c.follow(ctx, run) })
 	}
-	worst := exitOK
+	worst := ExitOK
 	for left := len(runs); left > 0; {
 		select {
 		case code := <-codes:
@@ -37,7 +37,7 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 		case <-interrupts:
 			signal.Stop(interrupts) // another one ends this process
 			if !c.offerCancel(ctx, runs) {
-				return exitInterrupted
+				return ExitInterrupted
 			}
 		}
 	}
@@ -48,16 +48,16 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 	c.output.Lock()
 	defer c.output.Unlock()
-	name := plain(c.job)
-	answer, _ := c.ask("\nCancel %s? [y/N] ", name)
+	name := Plain(c.Job)
+	answer, _ := c.Ask("\nCancel %s? [y/N] ", name)
 	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(answer))
 	for _, run := range runs {
 		if !yes {
-			c.hintf("the run continues: %s ends it", shell.Command("cancel", name, "-node", run.Node))
-		} else if done, err := c.client.CancelOn(ctx, c.job, run.Node); err != nil {
-			c.report(err)
+			c.Hintf("the run continues: %s ends it", shell.Command("cancel", name, "-node", run.Node))
+		} else if done, err := c.Client.CancelOn(ctx, c.Job, run.Node); err != nil {
+			c.Report(err)
 		} else if done.State == api.StartFailed {
-			c.warnf("%s: %s", run.Node, done.Reason)
+			c.Warnf("%s: %s", run.Node, done.Reason)
 		}
 	}
 	return yes
@@ -73,21 +73,21 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	defer c.output.Unlock()
 	switch {
 	case ctx.Err() != nil:
-		return exitFailed
+		return ExitFailed
 	case err != nil:
-		return c.report(err)
+		return c.Report(err)
 	case run.Outcome == api.OutcomeSuccess:
-		return exitOK
+		return ExitOK
 	}
-	c.errorf("%s%s: %s", c.prefixOf(start), run.Outcome, causeText(run))
-	if isPoll(run) {
-		c.hintf("the round keeps polling until %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
+	c.Errorf("%s%s: %s", c.prefixOf(start), run.Outcome, CauseText(run))
+	if IsPoll(run) {
+		c.Hintf("the round keeps polling until %s: %s shows it", Instant(run.PollUntil), inRound(run.Firing, "show", c.Job))
 	}
-	return codeOfFailedRun(run.ExitCode)
+	return CodeOfFailedRun(run.ExitCode)
 }
 
 // prefixOf returns the text that precedes the lines about a run.
-func (c *jobRun) prefixOf(start api.Start) string { return textIf(c.several, plain(start.Node)+": ") }
+func (c *jobRun) prefixOf(start api.Start) string { return If(c.several, Plain(start.Node)+": ") }
 
 // runOutput prints the lines of one run.
 type runOutput struct {
@@ -131,7 +131,7 @@ func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
 		return o.print(stored)
 	}
 	_, err := untilSilent(ctx, takeStored, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
-		return o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, take)
+		return o.Client.WholeLogsAfter(ctx, o.Job, o.run, o.printed, take)
 	})
 	switch {
 	case o.writeErr != nil:
@@ -154,18 +154,18 @@ func (o *runOutput) print(line api.LogLine) error {
 	incomplete := line.Shortened || !line.Partial && strings.Contains(line.ID, ".")
 	if incomplete && n > o.warned {
 		o.warned = n
-		defer o.warnf("%sline %d is incomplete: it is very long, and its node has not stored all of it", o.prefix, n)
+		defer o.Warnf("%sline %d is incomplete: it is very long, and its node has not stored all of it", o.prefix, n)
 	}
 	if line.Stream == api.StreamAgent {
 		return nil
 	}
 	if n > o.printed+1 {
-		o.warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored the lines", o.prefix, count(n-o.printed-1, "line"))
+		o.Warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored the lines", o.prefix, Count(n-o.printed-1, "line"))
 	}
-	line.Line = textIf(!o.open, o.prefix) + line.Line
+	line.Line = If(!o.open, o.prefix) + line.Line
 	o.printed, o.open, o.stream = n, line.Partial, line.Stream
 	// A roll must keep track of its runs even if their output cannot be written.
-	if err := printLine(o.Env, line, false); o.batch == 0 {
+	if err := PrintLine(o.Env, line, false); o.batch == 0 {
 		o.writeErr = err
 	}
 	return o.writeErr

@@ -24,7 +24,7 @@ func TestWaitPrintsALongLineAsItWasStored(t *testing.T) {
 		"": 1,
 	} {
 		r := run(t, runningAgent(t, settings+jobs), "job", "run", "-wait", "j")
-		if r.code != exitOK || strings.Count(r.err, "line 2 is incomplete") != warnings {
+		if r.code != ExitOK || strings.Count(r.err, "line 2 is incomplete") != warnings {
 			t.Errorf("%q: exit code %d, %s", settings, r.code, r.err)
 		}
 		if whole := warnings == 0; (r.out == want) != whole || !strings.HasSuffix(r.out, "0\nb\n") {
@@ -42,10 +42,10 @@ func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
 	client, err := api.NewClient(api.ClientConfig{Address: server.URL})
 	require.NoError(t, err)
 	var stdout, stderr strings.Builder
-	env := Env{Stdout: &stdout, Stderr: &stderr, Terminal: isTerminal[io.Writer]}
-	c := &command{Env: env, job: "j"}
-	c.client = client
-	out := runOutput{jobRun: &jobRun{command: c}, run: "run"}
+	env := Env{Stdout: &stdout, Stderr: &stderr, Terminal: IsTerminal[io.Writer]}
+	c := &Command{Env: env, Job: "j"}
+	c.Client = client
+	out := runOutput{jobRun: &jobRun{Command: c}, run: "run"}
 
 	require.NoError(t, out.take(t.Context(), api.LogLine{ID: "run-2", Line: "next"}))
 	assert.Equal(t, "half\nnext\n", stdout.String(), "output")
@@ -55,9 +55,9 @@ func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
 func TestUnwritableOutputEndsAWaitButNotARoll(t *testing.T) {
 	reader, closed := io.Pipe()
 	require.NoError(t, reader.Close())
-	for options, want := range map[string]int{"-node a -wait": exitFailed, "-node a -wait -batch 1": exitOK} {
+	for options, want := range map[string]int{"-node a -wait": ExitFailed, "-node a -wait -batch 1": ExitOK} {
 		hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: []string{"a"}}
-		env := Env{Stdout: closed, Stderr: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now, Terminal: isTerminal[io.Writer]}
+		env := Env{Stdout: closed, Stderr: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now, Terminal: IsTerminal[io.Writer]}
 		code := Run(strings.Fields("job run j -address "+hosts.serve(t)+" "+options), env)
 		assert.Equal(t, want, code, "exit code with %s", options)
 	}

@@ -15,10 +15,10 @@ jobs:
       fi
   - {name: step, after: backup, command: [sh, -c, "a | b", ""], nice: 5}
 `)
-	run(t, env, "job", "show", "backup").expect(t, exitOK, []string{
+	run(t, env, "job", "show", "backup").expect(t, ExitOK, []string{
 		"Command   if true; then\n            echo first\n          fi\n",
 		"\nRuns with /bin/sh -e\nDefined in ",
 		"jobs.yaml:4\n  environment.PASSWORD  ***\n  executionTimeout      1h30m\n",
 	}, nil)
-	run(t, env, "job", "show", "step").expect(t, exitOK, []string{" sh -c 'a | b' ''\n", "nice              5\n"}, nil)
+	run(t, env, "job", "show", "step").expect(t, ExitOK, []string{" sh -c 'a | b' ''\n", "nice              5\n"}, nil)
 }

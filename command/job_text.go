@@ -17,7 +17,7 @@ const blockedText = "skipped until a manual run succeeds"
 // stateText describes a job's current state or its next firing.
 func stateText(j *api.Job, now time.Time) string {
 	if j.Health.Condition(api.ConditionNodePause) != nil {
-		return activityText(j, now) + ", paused only on " + pausedNodes(j)
+		return activityText(j, now) + ", paused only on " + PausedNodes(j)
 	}
 	return activityText(j, now)
 }
@@ -36,19 +36,19 @@ func activityText(j *api.Job, now time.Time) string {
 	case j.HostAway:
 		return "host is away"
 	case polling != nil && pause == nil:
-		return "waiting until " + instantText(polling.Until)
+		return "waiting until " + Instant(polling.Until)
 	case len(j.Awaiting) > 0:
-		return "waiting for approval in " + count(len(j.Awaiting), "round")
+		return "waiting for approval in " + Count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
-		return "waiting in " + count(int(j.Owed.Count), "round") + textIf(pause != nil, ", paused")
+		return "waiting in " + Count(int(j.Owed.Count), "round") + If(pause != nil, ", paused")
 	case j.Owed != nil:
-		return "owes " + count(int(j.Owed.Count), "firing") + textIf(pause != nil, ", paused")
+		return "owes " + Count(int(j.Owed.Count), "firing") + If(pause != nil, ", paused")
 	case pause != nil:
-		return "paused" + textIf(pause.Everywhere, " on all nodes") + textIf(pause.Node != "", " on "+pausedNodes(j)) + prefixed(" until ", instantText(pause.Until))
+		return "paused" + If(pause.Everywhere, " on all nodes") + If(pause.Node != "", " on "+PausedNodes(j)) + Prefixed(" until ", Instant(pause.Until))
 	case retry != nil && j.Polls:
 		return "waiting for the next poll"
 	case retry != nil && retry.At.After(now):
-		return "retry " + dueText(retry.At.Sub(now).Seconds())
+		return "retry " + DueText(retry.At.Sub(now).Seconds())
 	case retry != nil:
 		return "waiting to retry"
 	case j.Blocked:
@@ -56,7 +56,7 @@ func activityText(j *api.Job, now time.Time) string {
 	case len(j.After) > 0:
 		return "waiting for the next round"
 	case j.ScheduledIn != nil:
-		return dueText(*j.ScheduledIn)
+		return DueText(*j.ScheduledIn)
 	case j.Schedule == "manual":
 		return "only on request"
 	case strings.HasPrefix(strings.ToLower(strings.TrimSpace(j.Schedule)), "@reboot"):
@@ -76,14 +76,14 @@ func pendingRetry(shown *api.PendingRetry, newest *api.Run, now time.Time) *api.
 }
 
 // retryLabel is the label of retryText.
-func retryLabel(polls bool) string { return cmp.Or(textIf(polls, "Next poll"), "Retry") }
+func retryLabel(polls bool) string { return cmp.Or(If(polls, "Next poll"), "Retry") }
 
 // retryText describes a pending retry and what it is waiting for; "" for nil.
 func retryText(r *api.PendingRetry) string {
 	if r == nil {
 		return ""
 	}
-	return fmt.Sprintf("attempt %d, due at %s", r.Attempt, instantText(r.At)) + waitsText(r.Waits)
+	return fmt.Sprintf("attempt %d, due at %s", r.Attempt, Instant(r.At)) + WaitsText(r.Waits)
 }
 
 // runningText lists the nodes on which a job is running. It adds the process IDs unless there are several nodes.
@@ -94,14 +94,14 @@ func runningText(j *api.Job) string {
 			nodes = append(nodes, r.Node)
 		}
 	}
-	pids := textIf(len(nodes) < 2, strings.Join(lists.Map(j.PIDs, strconv.Itoa), ", "))
-	return "running" + prefixed(" on ", strings.Join(nodes, ", ")) + prefixed(", pid ", pids)
+	pids := If(len(nodes) < 2, strings.Join(lists.Map(j.PIDs, strconv.Itoa), ", "))
+	return "running" + Prefixed(" on ", strings.Join(nodes, ", ")) + Prefixed(", pid ", pids)
 }
 
 // runningRow returns the node and start time of an active run.
-func runningRow(r api.RunningRun, zone jobZone) [2]string {
-	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, zone.instant(r.StartedAt), triggerText(r.Trigger, r.Attempt))
-	return [2]string{"Runs now", text + textIf(r.Unreachable, unreachableText)}
+func runningRow(r api.RunningRun, zone JobZone) [2]string {
+	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, zone.Instant(r.StartedAt), triggerText(r.Trigger, r.Attempt))
+	return [2]string{"Runs now", text + If(r.Unreachable, unreachableText)}
 }
 
 const unreachableText = "; the node can't be reached, so the run may have ended"
@@ -136,30 +136,30 @@ func runText(r *api.Run, now time.Time) string {
 	if r == nil {
 		return ""
 	}
-	return exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now) + prefixed(" on ", r.Node)
+	return ExitText(r.Outcome, r.ExitCode) + " " + Ago(r.FinishedAt.Time, now) + Prefixed(" on ", r.Node)
 }
 
-// reasonText is causeText with the notes of the run, except a first one that only repeats the cause.
+// reasonText is CauseText with the notes of the run, except a first one that only repeats the cause.
 func reasonText(r *api.Run) string {
 	notes := r.Notes
 	if len(notes) > 0 && (notes[0] == r.Cause || strings.HasPrefix(r.Cause, "timed out after ")) {
 		notes = notes[1:]
 	}
-	deadline := prefixed("polling until ", instantText(r.PollUntil))
-	return join("; ", causeText(r), deadline, strings.Join(notes, "; "))
+	deadline := Prefixed("polling until ", Instant(r.PollUntil))
+	return Join("; ", CauseText(r), deadline, strings.Join(notes, "; "))
 }
 
 // explainedReasonText is reasonText with the line of output that explains a failure.
-func explainedReasonText(r *api.Run) string { return withErrorLine(reasonText(r), r.ErrorLine) }
+func explainedReasonText(r *api.Run) string { return WithErrorLine(reasonText(r), r.ErrorLine) }
 
 // triggerText returns the name of a trigger, followed by the attempt number if that number is greater than 1.
 func triggerText(trigger string, attempt int) string {
-	return trigger + textIf(attempt > 1, " "+strconv.Itoa(attempt))
+	return trigger + If(attempt > 1, " "+strconv.Itoa(attempt))
 }
 
 // runTriggerText is triggerText for a run that has ended.
 func runTriggerText(r *api.Run) string {
-	return triggerText(pollTrigger(r.Trigger, isPoll(r)), r.Attempt)
+	return triggerText(pollTrigger(r.Trigger, IsPoll(r)), r.Attempt)
 }
 
 // statsText sums up the runs that the agent keeps.
@@ -167,21 +167,21 @@ func statsText(s *api.Stats) string {
 	if s.Total == 0 {
 		return "no finished runs yet"
 	}
-	text := fmt.Sprintf("%s kept, %d success, %d failure, %d cancelled", count(s.Total, "run"), s.Success, s.Failure, s.Cancelled)
-	text += textIf(s.Lost > 0, fmt.Sprintf(", %d lost", s.Lost))
-	text += textIf(s.Missed > 0, fmt.Sprintf(", %d missed while no agent was running", s.Missed))
+	text := fmt.Sprintf("%s kept, %d success, %d failure, %d cancelled", Count(s.Total, "run"), s.Success, s.Failure, s.Cancelled)
+	text += If(s.Lost > 0, fmt.Sprintf(", %d lost", s.Lost))
+	text += If(s.Missed > 0, fmt.Sprintf(", %d missed while no agent was running", s.Missed))
 	if s.SuccessRate != nil {
 		text += fmt.Sprintf(", success rate %.0f%%", 100**s.SuccessRate)
 	}
-	return text + textIf(s.AvgDuration != nil, ", "+secondsText(s.AvgDuration)+" on average")
+	return text + If(s.AvgDuration != nil, ", "+Seconds(s.AvgDuration)+" on average")
 }
 
 // policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries.
 func policyText(j *api.Job) string {
-	return cmp.Or(textIf(j.Crontab, "crontab"), j.ClusterPolicy)
+	return cmp.Or(If(j.Crontab, "crontab"), j.ClusterPolicy)
 }
 
 // delayText describes the splay of a job on a node, which may be "".
 func delayText(seconds float64, node string) string {
-	return textIf(seconds > 0, "starts "+secondsText(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
+	return If(seconds > 0, "starts "+Seconds(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
 }

@@ -31,16 +31,17 @@ const servicePath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 
 // jobTry runs one job of some files, without an agent.
 type jobTry struct {
-	*command
-	source   *source
+	*Command
+	source   *Source
 	at       *timetext.Bound
 	set      map[string]string // parameters
 	printEnv bool
 	inherit  bool
 }
 
-func jobTryCommand(c *command) action {
-	c.describe("Run a job from its files, without an agent", "[options] JOB [PATH ...]", `
+// JobTryCommand defines "yacron2 job try".
+func JobTryCommand(c *Command) Action {
+	c.Describe("Run a job from its files, without an agent", "[options] JOB [PATH ...]", `
 Runs a job once on this machine, as an agent would: with its user, directory,
 shell, secrets, time limit and failsWhen. The job gets the bare environment of a
 service, not that of this terminal. Each PATH is a configuration file or a
@@ -57,12 +58,12 @@ enabled, nodes, after, uses and concurrencyPolicy.
 
 Exit codes: 0 the job succeeded, 2 invalid usage, 130 interrupted. If the job
 fails, its own exit code is returned, or 1 if that is 0 or missing.`)
-	t := &jobTry{command: c, source: c.sourceFlags()}
-	t.source.bundleFlag(c, "Read the directories as yacron2 apply would: as if they were copied into one.")
-	t.at = c.flags.bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
-	t.set = c.flags.parameters("Set a parameter, or a value that an earlier job would supply, as `NAME=VALUE`. Can be repeated.")
-	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
-	c.flags.BoolVar(&t.inherit, "inherit", false, "Let the job inherit the environment and working directory of this command. Useful inside the agent's container.")
+	t := &jobTry{Command: c, source: c.SourceFlags()}
+	t.source.BundleFlag(c, "Read the directories as yacron2 apply would: as if they were copied into one.")
+	t.at = c.Flags.Bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
+	t.set = c.Flags.Parameters("Set a parameter, or a value that an earlier job would supply, as `NAME=VALUE`. Can be repeated.")
+	c.Flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
+	c.Flags.BoolVar(&t.inherit, "inherit", false, "Let the job inherit the environment and working directory of this command. Useful inside the agent's container.")
 	return t.execute
 }
 
@@ -77,7 +78,7 @@ func (c *jobTry) execute(ctx context.Context) error {
 	}
 
 	// The job has its own session, so it would outlive this process, and lose its time limit.
-	ctx, stop := untilStopped(ctx, syscall.SIGPIPE)
+	ctx, stop := UntilStopped(ctx, syscall.SIGPIPE)
 	defer stop()
 	finished, err := trial.Run(ctx)
 	if err != nil {
@@ -85,10 +86,10 @@ func (c *jobTry) execute(ctx context.Context) error {
 	}
 	c.printVerdict(finished, reporting.Preview(ctx, cfg, finished))
 	if finished.Run.Outcome == history.Cancelled {
-		return exitCode(exitInterrupted)
+		return ExitCode(ExitInterrupted)
 	}
 	if finished.Run.Outcome != history.Success {
-		return exitCode(codeOfFailedRun(finished.Run.ExitCode))
+		return ExitCode(CodeOfFailedRun(finished.Run.ExitCode))
 	}
 	return nil
 }
@@ -96,32 +97,32 @@ func (c *jobTry) execute(ctx context.Context) error {
 // load reads the configuration, prints the warnings that may concern the job, and checks that the job can start.
 func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 	exists := func(path string) bool { _, err := os.Stat(path); return err == nil }
-	if len(c.args) == 1 && exists(c.job) && !exists(c.args[0]) {
-		return nil, nil, usagef("there is no file %q", c.args[0]).
-			withHint("the job comes first: %s", shell.Join("yacron2", "job", "try", c.args[0], c.job))
+	if len(c.Args) == 1 && exists(c.Job) && !exists(c.Args[0]) {
+		return nil, nil, Usagef("there is no file %q", c.Args[0]).
+			WithHint("the job comes first: %s", shell.Join("yacron2", "job", "try", c.Args[0], c.Job))
 	}
-	if err := c.source.resolve(c.command); err != nil {
+	if err := c.source.Resolve(c.Command); err != nil {
 		return nil, nil, err
 	}
-	cfg, diags := agent.LoadForJob(c.source.Options, c.job)
+	cfg, diags := agent.LoadForJob(c.source.Options, c.Job)
 	if diags.HasErrors() {
 		return nil, nil, diags
 	}
 	nameOf := func(j *jobspec.Job) string { return j.Name }
-	job, err := findJob(cfg.Jobs, c.job, nameOf)
+	job, err := findJob(cfg.Jobs, c.Job, nameOf)
 	if err != nil {
-		return nil, nil, c.explain(err).withHint("its jobs: %s", cmp.Or(namesText(lists.Map(cfg.Jobs, nameOf), listedHosts), "none"))
+		return nil, nil, c.Explain(err).WithHint("its jobs: %s", cmp.Or(Names(lists.Map(cfg.Jobs, nameOf), ListedHosts), "none"))
 	}
-	aboutOthers := func(d config.Diagnostic) bool { return d.Job != c.job && d.More == 0 }
+	aboutOthers := func(d config.Diagnostic) bool { return d.Job != c.Job && d.More == 0 }
 	_ = slices.DeleteFunc(diags.Warnings(), aboutOthers).Render(c.Stderr)
 
 	needsAccount := !job.InContainer() && (job.User != nil || job.Group != nil)
 	lacksAccount := needsAccount && job.RunAs == nil // enabled: false hides the DisabledReason
 	switch {
 	case job.Approval:
-		return nil, nil, failf("%s is an approval and has no command", c.job)
+		return nil, nil, Failf("%s is an approval and has no command", c.Job)
 	case job.DisabledReason != "" || lacksAccount:
-		return nil, nil, failf("%s cannot run here: %s", c.job, cmp.Or(job.DisabledReason, "its user or group is missing"))
+		return nil, nil, Failf("%s cannot run here: %s", c.Job, cmp.Or(job.DisabledReason, "its user or group is missing"))
 	}
 	return cfg, job, nil
 }
@@ -142,7 +143,7 @@ func (c *jobTry) trial(cfg *config.Config, job *jobspec.Job) scheduler.Trial {
 		t.Environ = os.Environ()
 	} else {
 		t.Environ = []string{servicePath}
-		t.Dir = textIf(c.readsServiceFiles(), "/")
+		t.Dir = If(c.readsServiceFiles(), "/")
 	}
 	return t
 }
@@ -161,22 +162,22 @@ func (c *jobTry) firing(job *jobspec.Job) time.Time {
 	if !c.at.IsDate {
 		return c.at.Time
 	}
-	d := day{date: *c.at, zone: job.Location, job: job.Name}
-	atMidnight := job.Schedule.Next(c.at.Add(-time.Second), d.zone)
-	first := job.Schedule.Next(c.at.Exclusive(d.zone), d.zone)
+	d := Day{Date: *c.at, Zone: job.Location, Job: job.Name}
+	atMidnight := job.Schedule.Next(c.at.Add(-time.Second), d.Zone)
+	first := job.Schedule.Next(c.at.Exclusive(d.Zone), d.Zone)
 	switch {
-	case atMidnight.Equal(c.at.Time) && d.contains(atMidnight):
+	case atMidnight.Equal(c.at.Time) && d.Contains(atMidnight):
 		return atMidnight
-	case d.contains(first):
+	case d.Contains(first):
 		return first
 	}
-	return c.at.First(d.zone)
+	return c.at.First(d.Zone)
 }
 
 func (c *jobTry) printEnvironment(ctx context.Context, trial scheduler.Trial) error {
 	variables, err := trial.Environment(ctx)
 	for _, v := range variables {
-		c.printf("%s\n", escapeControls(v))
+		c.Printf("%s\n", EscapeControls(v))
 	}
 	return err
 }
@@ -185,23 +186,23 @@ func (c *jobTry) printEnvironment(ctx context.Context, trial scheduler.Trial) er
 func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview) {
 	record := finished.Run
 	cause, notes := record.Explain()
-	took := secondsText(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
-	outcome, repeats := record.Outcome, labelledLines("Would retry", retriesText(finished.Job, record))
+	took := Seconds(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
+	outcome, repeats := record.Outcome, LabelledLines("Would retry", retriesText(finished.Job, record))
 	sends := cmp.Or(strings.Join(lists.Map(reports, previewText), "\n"), "no report")
 	if record.Code == history.NotReady {
-		outcome, repeats = history.NotYet, labelledLines("Would poll", pollText(finished.Job.Poll))
-		sends = textIf(len(reports) > 0, "nothing now; after the last poll:\n") + sends
+		outcome, repeats = history.NotYet, LabelledLines("Would poll", pollText(finished.Job.Poll))
+		sends = If(len(reports) > 0, "nothing now; after the last poll:\n") + sends
 	}
 	rows := slices.Concat(
-		labelledLines("Result", exitText(string(outcome), record.ExitCode)+", took "+took),
-		labelledLines("Reason", cause),
-		labelledLines("Notes", strings.Join(notes, "\n")),
-		labelledLines("Wrote", writtenText(finished.Job, record)),
+		LabelledLines("Result", ExitText(string(outcome), record.ExitCode)+", took "+took),
+		LabelledLines("Reason", cause),
+		LabelledLines("Notes", strings.Join(notes, "\n")),
+		LabelledLines("Wrote", writtenText(finished.Job, record)),
 		repeats,
-		labelledLines("Would send", sends),
+		LabelledLines("Would send", sends),
 	)
-	c.notef("")
-	pairs(c.Stderr, rows)
+	c.Notef("")
+	Pairs(c.Stderr, rows)
 }
 
 // writtenText lists the values that a run has written, one per line.
@@ -227,11 +228,11 @@ func retriesText(job *jobspec.Job, record *history.Run) string {
 	case job.Retry.Maximum < 0:
 		return "without a limit; only onFailure is sent between attempts"
 	}
-	return "up to " + count(job.Retry.Maximum, "time") + "; only onFailure is sent between attempts"
+	return "up to " + Count(job.Retry.Maximum, "time") + "; only onFailure is sent between attempts"
 }
 
 func previewText(p report.Preview) string {
-	condition := textIf(p.Hook == report.OnProblem, " (if the failure lasts)")
-	condition = textIf(p.Route != "", ", route "+p.Route) + condition
-	return string(p.Hook) + condition + ": " + p.Reporter + prefixed(", which would fail: ", p.Problem)
+	condition := If(p.Hook == report.OnProblem, " (if the failure lasts)")
+	condition = If(p.Route != "", ", route "+p.Route) + condition
+	return string(p.Hook) + condition + ": " + p.Reporter + Prefixed(", which would fail: ", p.Problem)
 }

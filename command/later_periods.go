@@ -7,11 +7,11 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// laterPeriods returns the planned periods that have not begun. If the request fails, it prints a warning.
-func laterPeriods(ctx context.Context, c *command) []api.PlannedPeriod {
-	periods, err := c.client.PlannedPeriods(ctx)
+// LaterPeriods returns the planned periods that have not begun. If the request fails, it prints a warning.
+func LaterPeriods(ctx context.Context, c *Command) []api.PlannedPeriod {
+	periods, err := c.Client.PlannedPeriods(ctx)
 	if err != nil {
-		c.warnf("cannot list the planned pauses and silences: %v", err)
+		c.Warnf("cannot list the planned pauses and silences: %v", err)
 	}
 	return slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun })
 }

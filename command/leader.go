@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-func leaderCommand(c *command) action {
-	c.describe("Show the cluster's leader", "[options]", `
+// LeaderCommand defines "yacron2 leader".
+func LeaderCommand(c *Command) Action {
+	c.Describe("Show the cluster's leader", "[options]", `
 Shows the leader, the quorum, and any conflicts that block Leader jobs. If there
 is no leader, it explains why and suggests a fix.
 
@@ -17,13 +18,13 @@ Exit codes: 0 there is a leader, 2 there is none or Leader jobs cannot run, as
 in a conflict, 1 the request failed. With distribution: spread, a quorum takes
 the place of the leader. An agent without a cluster or without electLeader has
 no leader.`)
-	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
-	c.formatFlag()
+	self := c.Flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		cluster, err := c.client.Cluster(ctx)
-		result := leadership{
+		cluster, err := c.Client.Cluster(ctx)
+		result := Leadership{
 			Node: cluster.NodeName, Enabled: cluster.Enabled, ElectLeader: cluster.ElectLeader, Distribution: cluster.Distribution,
-			Quorate: cluster.Quorate, ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Conflicts: conflicts(&cluster),
+			Quorate: cluster.Quorate, ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Conflicts: Conflicts(&cluster),
 		}
 		if cluster.ElectLeader {
 			result.Leader, result.IsLeader = cluster.Leader, cluster.IsLeader
@@ -37,24 +38,24 @@ no leader.`)
 		}
 		yes = yes && cluster.Quorate && len(result.Conflicts) == 0
 		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
-			result.Advice = advice(&cluster)
+			result.Advice = Advice(&cluster)
 		}
-		err = c.show(result, err, func() {
+		err = c.Show(result, err, func() {
 			if !*self && !clusterOff(c.Env, &cluster) {
-				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
-				pairs(c.Stdout, [][2]string{{"Leader", leaderText(&cluster)}, {"Quorum", quorumText(&cluster)}, {"Conflicts", cmp.Or(conflict, "none")}})
-				advise(c.Env, result.Advice)
+				conflict := If(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
+				Pairs(c.Stdout, [][2]string{{"Leader", LeaderText(&cluster)}, {"Quorum", QuorumText(&cluster)}, {"Conflicts", cmp.Or(conflict, "none")}})
+				PrintAdvice(c.Env, result.Advice)
 			}
 		})
 		if err == nil && !(yes && cluster.Enabled) {
-			return exitCode(exitNo)
+			return ExitCode(ExitNo)
 		}
 		return err
 	}
 }
 
-// leadership is the JSON output of leader.
-type leadership struct {
+// Leadership is the JSON output of leader.
+type Leadership struct {
 	Leader       api.NullString `json:"leader"`
 	IsLeader     bool           `json:"is_leader"` // the connected agent leads
 	Node         string         `json:"node"`      // the connected agent

@@ -79,8 +79,8 @@ func listensAt(address string) func(registry.Agent) bool {
 	return func(a registry.Agent) bool { return slices.ContainsFunc(a.Addresses, isSame) }
 }
 
-// otherAgents describes the agents that the command does not ask.
-func (c *command) otherAgents() []string {
+// OtherAgents describes the agents that the command does not ask.
+func (c *Command) OtherAgents() []string {
 	return lists.Map(slices.DeleteFunc(slices.Clone(c.local.all), listensAt(c.local.address)), agentText)
 }
 
@@ -106,22 +106,22 @@ func probe(network, address string) error {
 }
 
 // checkOneAgent refuses a change if the command has found several agents. A command that only reads names the others.
-func (c *command) checkOneAgent() error {
+func (c *Command) checkOneAgent() error {
 	if c.local.warning != nil {
-		c.warnf("cannot list the agents of this account: %v", c.local.warning)
+		c.Warnf("cannot list the agents of this account: %v", c.local.warning)
 	}
 	if len(c.local.all) < 2 {
 		return nil
 	}
-	if c.uses == changesAgent {
-		several := usagef("%d agents are running: choose one with -address or %s", len(c.local.all), envAddress)
-		several.hints = lists.Map(c.local.all, agentText)
+	if c.uses == ChangesAgent {
+		several := Usagef("%d agents are running: choose one with -address or %s", len(c.local.all), EnvAddress)
+		several.Hints = lists.Map(c.local.all, agentText)
 		return several
 	}
-	if !c.namesOtherAgents {
-		c.warnf("%d agents are running, and this is the answer of %s", len(c.local.all), c.local.address)
-		for _, other := range c.otherAgents() {
-			c.hintf("other agent: %s", other)
+	if !c.NamesOtherAgents {
+		c.Warnf("%d agents are running, and this is the answer of %s", len(c.local.all), c.local.address)
+		for _, other := range c.OtherAgents() {
+			c.Hintf("other agent: %s", other)
 		}
 	}
 	return nil

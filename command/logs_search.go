@@ -18,22 +18,22 @@ import (
 const defaultHits, maxHits = 100, 1000
 
 func (c *jobLogs) searchFlags() {
-	c.addSelection()
-	c.flags.StringVar(&c.query.Text, "grep", "", "List only the lines that contain this `TEXT`, ignoring case. It is not a regular expression.")
-	periodFilter(c.flags, &c.query.From, &c.query.To, c.Now, "List the lines that were printed from this `TIME` on, such as 2h (ago) or yesterday.",
+	c.AddSelection()
+	c.Flags.StringVar(&c.query.Text, "grep", "", "List only the lines that contain this `TEXT`, ignoring case. It is not a regular expression.")
+	periodFilter(c.Flags, &c.query.From, &c.query.To, c.Now, "List the lines that were printed from this `TIME` on, such as 2h (ago) or yesterday.",
 		"List the lines that were printed before this `TIME`.")
-	c.flags.IntVar(&c.query.Limit, "n", defaultHits, "List the newest `COUNT` lines: 100 by default, and 1,000 at most.")
+	c.Flags.IntVar(&c.query.Limit, "n", defaultHits, "List the newest `COUNT` lines: 100 by default, and 1,000 at most.")
 }
 
 // searches reports whether the command line asks for lines of many runs, instead of the output of one run.
 func (c *jobLogs) searches(ctx context.Context) bool {
-	if slices.ContainsFunc([]string{"grep", "from", "to", "n", "label"}, c.flags.given) || len(c.args) > 1 {
+	if slices.ContainsFunc([]string{"grep", "from", "to", "n", "label"}, c.Flags.Given) || len(c.Args) > 1 {
 		return true
 	}
-	if len(c.args) == 0 || !jobset.IsPattern(c.args[0]) {
+	if len(c.Args) == 0 || !jobset.IsPattern(c.Args[0]) {
 		return false
 	}
-	named, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.args[0], Brief: true}) // The next request reports an error.
+	named, _ := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.Args[0], Brief: true}) // The next request reports an error.
 	return len(named) == 0                                                                     // The name of a job can contain *.
 }
 
@@ -41,17 +41,17 @@ func (c *jobLogs) searches(ctx context.Context) bool {
 func (c *jobLogs) search(ctx context.Context) error {
 	q := c.query
 	switch {
-	case c.follow || c.flags.given("run"):
-		return usagef("-f and -run need one job, and cannot be combined with -grep, -from, -to, -n or -label")
-	case c.nodeOnly:
-		return usagef("a search covers all nodes: select one with -node instead of -cluster=false")
+	case c.follow || c.Flags.Given("run"):
+		return Usagef("-f and -run need one job, and cannot be combined with -grep, -from, -to, -n or -label")
+	case c.NodeOnly:
+		return Usagef("a search covers all nodes: select one with -node instead of -cluster=false")
 	case q.Limit < 1 || q.Limit > maxHits:
-		return usagef("-n=%d: must be 1 to %d", q.Limit, maxHits)
+		return Usagef("-n=%d: must be 1 to %d", q.Limit, maxHits)
 	case c.failed:
 		q.Status = []string{api.OutcomeFailure, api.OutcomeLost}
 	}
-	q.Selection, q.Node = c.apiSelection(), c.node
-	result, err := c.client.SearchLines(ctx, q)
+	q.Selection, q.Node = c.APISelection(), c.node
+	result, err := c.Client.SearchLines(ctx, q)
 	if err != nil {
 		return c.explainSearchError(ctx, err)
 	}
@@ -59,14 +59,14 @@ func (c *jobLogs) search(ctx context.Context) error {
 		return err
 	}
 	for _, omission := range result.Omissions {
-		c.warnf("the result is incomplete: %s", omission)
+		c.Warnf("the result is incomplete: %s", omission)
 	}
 	switch {
 	case len(result.Found) == 0:
-		warnIfNoJobMatches(ctx, c.command)
-		c.hintf("no lines were found")
-	case result.More && !c.flags.given("n"):
-		c.hintf("these are the newest %d lines; for older ones, raise -n or add -to", q.Limit)
+		warnIfNoJobMatches(ctx, c.Command)
+		c.Hintf("no lines were found")
+	case result.More && !c.Flags.Given("n"):
+		c.Hintf("these are the newest %d lines; for older ones, raise -n or add -to", q.Limit)
 	}
 	return nil
 }
@@ -76,15 +76,15 @@ func (c *jobLogs) explainSearchError(ctx context.Context, err error) error {
 	if api.StatusOf(err) != http.StatusBadRequest {
 		return err
 	}
-	if agent, _ := c.client.Version(ctx); version.Before(agent, "0.13") {
-		return failf("the agent has version %s, and a search needs 0.13", agent)
+	if agent, _ := c.Client.Version(ctx); version.Before(agent, "0.13") {
+		return Failf("the agent has version %s, and a search needs 0.13", agent)
 	}
-	return queryError(err)
+	return QueryError(err)
 }
 
 // printHits prints each line after its time, job, node and run.
 func (c *jobLogs) printHits(newestFirst []api.FoundLine) error {
-	style := c.style()
+	style := c.Style()
 	var jobWidth, nodeWidth int
 	for _, hit := range newestFirst {
 		jobWidth, nodeWidth = max(jobWidth, len(hit.Job)), max(nodeWidth, len(hit.Node))
@@ -92,11 +92,11 @@ func (c *jobLogs) printHits(newestFirst []api.FoundLine) error {
 	escapes := !c.raw && c.Terminal(c.Stdout)
 	out := bufio.NewWriter(c.Stdout)
 	for _, hit := range slices.Backward(newestFirst) {
-		text := hit.Line + textIf(hit.Shortened, " [shortened]")
+		text := hit.Line + If(hit.Shortened, " [shortened]")
 		if escapes {
-			text = escapeControls(text)
+			text = EscapeControls(text)
 		}
-		_, _ = fmt.Fprintf(out, "%s  %-*s  %-*s  %s  %s\n", instantText(hit.At), jobWidth, plain(hit.Job), nodeWidth, plain(hit.Node), plain(style.runID(hit.RunID)), text)
+		_, _ = fmt.Fprintf(out, "%s  %-*s  %-*s  %s  %s\n", Instant(hit.At), jobWidth, Plain(hit.Job), nodeWidth, Plain(hit.Node), Plain(style.RunID(hit.RunID)), text)
 	}
 	return out.Flush()
 }

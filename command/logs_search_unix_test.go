@@ -34,7 +34,7 @@ jobs:
 		"-grep deadlock -to 1h":      nil,
 	} {
 		r := logs(options)
-		r.requireCode(t, exitOK)
+		r.requireCode(t, ExitOK)
 		var texts []string
 		for line := range strings.Lines(r.out) {
 			texts = append(texts, strings.TrimSpace(line[strings.LastIndex(line, "  "):]))
@@ -42,8 +42,8 @@ jobs:
 		assert.Equal(t, want, texts, "logs %s", options)
 	}
 	assert.Equal(t, "a.c\n", logs("web*").out, "output of the job with that name")
-	logs("-grep x -node b").expect(t, exitOK, nil, []string{"warning: the result is incomplete: b was not searched"})
-	logs("").expect(t, exitMisuse, nil, []string{"a job name is required"})
-	logs("db-a -grep x -f").expect(t, exitMisuse, nil, []string{"-f and -run need one job"})
-	logs("-n 1001").expect(t, exitMisuse, nil, []string{"must be 1 to 1000"})
+	logs("-grep x -node b").expect(t, ExitOK, nil, []string{"warning: the result is incomplete: b was not searched"})
+	logs("").expect(t, ExitMisuse, nil, []string{"a job name is required"})
+	logs("db-a -grep x -f").expect(t, ExitMisuse, nil, []string{"-f and -run need one job"})
+	logs("-n 1001").expect(t, ExitMisuse, nil, []string{"must be 1 to 1000"})
 }

@@ -8,10 +8,11 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-const statusNoVote = "no vote"
+// StatusNoVote is the status of a node that has joined, but does not vote yet.
+const StatusNoVote = "no vote"
 
-// member is one row of the list.
-type member struct {
+// Member is one row of the list.
+type Member struct {
 	Host      api.NullString `json:"host"` // null for the connected agent
 	Node      api.NullString `json:"node"`
 	Status    string         `json:"status"`
@@ -32,25 +33,27 @@ type member struct {
 	RemoveAfter  float64 `json:"remove_after,omitempty"` // seconds
 }
 
-func (m member) name() string { return cmp.Or(string(m.Node), string(m.Host)) }
+// Name returns the name of the node, or its address while the name is not known.
+func (m Member) Name() string { return cmp.Or(string(m.Node), string(m.Host)) }
 
-func (m member) agrees() bool { return m.Status == api.PeerAgreed || m.Status == api.PeerSelf }
+// Agrees reports whether the node is known to have the same jobs as the connected agent.
+func (m Member) Agrees() bool { return m.Status == api.PeerAgreed || m.Status == api.PeerSelf }
 
-// members returns the rows: the connected agent, unless it is among its own peers, and
+// Members returns the rows: the connected agent, unless it is among its own peers, and
 // then the peers as configured.
-func members(cluster *api.Cluster) []member {
-	list := []member{}
+func Members(cluster *api.Cluster) []Member {
+	list := []Member{}
 	if !cluster.Enabled {
 		return list
 	}
 	if !slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSelf }) {
-		list = append(list, member{
+		list = append(list, Member{
 			Node: api.NullString(cluster.NodeName), Status: api.PeerSelf,
 			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Slow: cluster.Slow, Tags: cluster.Tags,
 		})
 	}
 	for _, p := range cluster.Peers {
-		list = append(list, member{
+		list = append(list, Member{
 			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
 			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Slow: p.Slow,
 			Clock: p.Clock, Tags: p.Tags, NoSharedJobs: p.NoSharedJobs,
@@ -58,8 +61,8 @@ func members(cluster *api.Cluster) []member {
 	}
 	for _, m := range cluster.Roster {
 		host := cmp.Or(m.Address, election.ConfinedHost(m.Name))
-		row := member{Host: api.NullString(host), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
-		i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node })
+		row := Member{Host: api.NullString(host), Node: api.NullString(m.Name), Status: cmp.Or(If(m.Vote, "voter"), StatusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
+		i := slices.IndexFunc(list, func(listed Member) bool { return listed.Node == row.Node })
 		if i < 0 {
 			i = len(list)
 			list = append(list, row)
@@ -74,7 +77,7 @@ func members(cluster *api.Cluster) []member {
 		}
 	}
 	for i, m := range list {
-		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
+		list[i].Drained = DrainOf(cluster, string(m.Node)) != nil
 	}
 	return list
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func membersCommand(c *command) action {
-	c.describe("List the cluster's nodes and their status", "[options]", `
+// MembersCommand defines "yacron2 members".
+func MembersCommand(c *Command) Action {
+	c.Describe("List the cluster's nodes and their status", "[options]", `
 Lists the nodes as the connected agent sees them, followed by the jobs in which
 they differ, any problems, and how to fix them.
 
@@ -42,36 +43,36 @@ Quorum line instead of counting rows.
 
 Exit codes: 0 listed or no cluster is configured, 1 the request failed or the
 configured cluster is not running, 2 invalid usage.`)
-	c.formatFlag()
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		cluster, err := c.client.Cluster(ctx)
+		cluster, err := c.Client.Cluster(ctx)
 		result := membership{
 			Enabled: cluster.Enabled, Error: cluster.Error, Backend: cluster.Backend, Node: cluster.NodeName,
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
-			Leader: cluster.Leader, Members: members(&cluster), Drained: cluster.Drained, Advice: advice(&cluster),
+			Leader: cluster.Leader, Members: Members(&cluster), Drained: cluster.Drained, Advice: Advice(&cluster),
 			OwnedJobs: cluster.OwnedJobs,
 		}
 		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) ||
 			slices.ContainsFunc(cluster.Roster, func(m api.RosterMember) bool { return m.JobSetID != "" && m.JobSetID != cluster.JobSetID }) {
-			result.Differences, _ = c.client.Differences(ctx) // the list is useful without it
+			result.Differences, _ = c.Client.Differences(ctx) // the list is useful without it
 		}
 		if cluster.Enabled && cluster.Lease == nil {
-			status, _ := c.client.ApplyStatus(ctx) // as above
+			status, _ := c.Client.ApplyStatus(ctx) // as above
 			result.Version, result.Behind = status.Version, slices.DeleteFunc(status.Nodes, func(n api.ApplyNode) bool { return !n.Behind })
-			for _, text := range behind(result.Version, result.Behind) {
+			for _, text := range Behind(result.Version, result.Behind) {
 				result.Advice = append(result.Advice, text+".")
 			}
 		}
-		return cmp.Or(c.show(result, err, func() {
+		return cmp.Or(c.Show(result, err, func() {
 			if !clusterOff(c.Env, &cluster) {
 				printHeadline(c.Env, &cluster)
 				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "OWNS", "TAGS", "LAST ERROR"}
-				rows := lists.Map(result.Members, func(m member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
-				c.table(header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
-				printDifferences(c.Env, result.Differences)
-				advise(c.Env, result.Advice)
+				rows := lists.Map(result.Members, func(m Member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
+				c.Table(header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
+				PrintDifferences(c.Env, result.Differences)
+				PrintAdvice(c.Env, result.Advice)
 			}
-		}), failedIf(cluster.Error != ""))
+		}), FailedIf(cluster.Error != ""))
 	}
 }
 
@@ -85,7 +86,7 @@ type membership struct {
 	Quorum      int            `json:"quorum"`
 	Quorate     bool           `json:"quorate"`
 	Leader      api.NullString `json:"leader"`
-	Members     []member       `json:"members"`
+	Members     []Member       `json:"members"`
 	OwnedJobs   map[string]int `json:"owned_jobs,omitempty"` // by node name
 	Drained     []api.Drain    `json:"drained,omitempty"`
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
@@ -95,54 +96,54 @@ type membership struct {
 	Behind      []api.ApplyNode   `json:"behind,omitempty"`      // the nodes that are not known to run it
 }
 
-func memberRow(m member, ownedJobs map[string]int, now time.Time) []string {
+func memberRow(m Member, ownedJobs map[string]int, now time.Time) []string {
 	switch {
 	case m.Stopping && m.Status == api.PeerUnreachable:
 		m.Status += ", was stopped"
 	case m.Stopping:
 		m.Status += ", stopping"
 	}
-	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained") + textIf(m.Slow, ", slow")
+	m.Status += If(m.NoVote && m.Status != StatusNoVote, ", "+StatusNoVote) + If(m.Drained, ", drained") + If(m.Slow, ", slow")
 	if m.Confined {
 		m.Role = "confined"
 	}
-	jobSet := cmp.Or(textIf(m.NoSharedJobs, "own jobs"), health.ShortID(string(m.JobSetID)))
-	host, seen := string(m.Host), ago(m.LastSeen.Time, now)
+	jobSet := cmp.Or(If(m.NoSharedJobs, "own jobs"), health.ShortID(string(m.JobSetID)))
+	host, seen := string(m.Host), Ago(m.LastSeen.Time, now)
 	if m.Host == "" {
 		host, seen = "(asked)", "now"
 	}
-	owns := textIf(len(ownedJobs) > 0, strconv.Itoa(ownedJobs[string(m.Node)]))
-	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, clockText(m.Clock), owns, strings.Join(m.Tags, ","), string(m.LastError)}
+	owns := If(len(ownedJobs) > 0, strconv.Itoa(ownedJobs[string(m.Node)]))
+	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, ClockText(m.Clock), owns, strings.Join(m.Tags, ","), string(m.LastError)}
 }
 
 // ownersText says how many jobs each node owns, as in "a (2 jobs), b (1 job)".
 func ownersText(ownedJobs map[string]int) string {
 	nodes := slices.Sorted(maps.Keys(ownedJobs))
-	return strings.Join(lists.Map(nodes, func(node string) string { return node + " (" + count(ownedJobs[node], "job") + ")" }), ", ")
+	return strings.Join(lists.Map(nodes, func(node string) string { return node + " (" + Count(ownedJobs[node], "job") + ")" }), ", ")
 }
 
 func printHeadline(e Env, cluster *api.Cluster) {
 	rows := [][2]string{
 		{"Asked", cluster.NodeName + ", backend " + cluster.Backend},
-		{"Quorum", quorumText(cluster)},
-		{"Leader", leaderText(cluster)},
+		{"Quorum", QuorumText(cluster)},
+		{"Leader", LeaderText(cluster)},
 	}
 	if cluster.Lease != nil && len(cluster.OwnedJobs) > 0 { // The table lacks the other nodes.
 		rows = append(rows, [2]string{"Owners", ownersText(cluster.OwnedJobs)})
 	}
 	for _, d := range cluster.Drained {
-		rows = append(rows, [2]string{"Drained", drainText(cluster, d)})
+		rows = append(rows, [2]string{"Drained", DrainText(cluster, d)})
 	}
-	for _, text := range conflicts(cluster) {
+	for _, text := range Conflicts(cluster) {
 		rows = append(rows, [2]string{"CONFLICT", text})
 	}
 	for _, p := range cluster.Peers {
 		if p.Clock != nil && p.Clock.Excessive {
-			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: Leader jobs need clocks within 2 s of each other", p.Host, clockText(p.Clock))})
+			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: Leader jobs need clocks within 2 s of each other", p.Host, ClockText(p.Clock))})
 		}
 	}
-	pairs(e.Stdout, rows)
-	e.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend has no list of the other nodes.\n"))
+	Pairs(e.Stdout, rows)
+	e.Printf("%s\n", If(cluster.Lease != nil, "\nA lease backend has no list of the other nodes.\n"))
 }
 
 // clusterOff reports whether the agent is running without a cluster. If so, it also prints an explanation.
@@ -151,9 +152,9 @@ func clusterOff(e Env, cluster *api.Cluster) bool {
 	case cluster.Enabled:
 		return false
 	case cluster.Error != "":
-		e.errorf("this agent's cluster is not running: %s", cluster.Error)
+		e.Errorf("this agent's cluster is not running: %s", cluster.Error)
 	default:
-		e.printf("This agent has no cluster: it runs its jobs alone.\n")
+		e.Printf("This agent has no cluster: it runs its jobs alone.\n")
 	}
 	return true
 }

@@ -75,10 +75,10 @@ func TestMembers(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			address := serveCluster(t, test.cluster)
 			r := run(t, nil, "members", "-address", address)
-			r.expect(t, exitOK, []string{"HOST"}, nil)
+			r.expect(t, ExitOK, []string{"HOST"}, nil)
 			golden(t, "members/"+test.name+".txt", r.out)
 			r = run(t, nil, "members", "-format=json", "-address", address)
-			r.expect(t, exitOK, []string{"{"}, nil)
+			r.expect(t, ExitOK, []string{"{"}, nil)
 			golden(t, "members/"+test.name+".json", r.out)
 			if !json.Valid([]byte(r.out)) {
 				t.Error("not JSON")
@@ -89,10 +89,10 @@ func TestMembers(t *testing.T) {
 
 func TestMembersWithoutCluster(t *testing.T) {
 	alone := serveCluster(t, api.Cluster{})
-	run(t, nil, "members", "-address", alone).expect(t, exitOK, []string{"no cluster"}, nil)
-	run(t, nil, "members", "-format=json", "-address", alone).expect(t, exitOK, []string{`"enabled": false`, `"members": []`}, nil)
+	run(t, nil, "members", "-address", alone).expect(t, ExitOK, []string{"no cluster"}, nil)
+	run(t, nil, "members", "-format=json", "-address", alone).expect(t, ExitOK, []string{`"enabled": false`, `"members": []`}, nil)
 
 	broken := serveCluster(t, api.Cluster{Error: "listen: address in use"})
-	run(t, nil, "members", "-address", broken).expect(t, exitFailed, nil, []string{"error: this agent's cluster is not running: listen: address in use"})
-	run(t, nil, "members", "-format=json", "-address", broken).expect(t, exitFailed, []string{`"error": "listen: address in use"`}, nil)
+	run(t, nil, "members", "-address", broken).expect(t, ExitFailed, nil, []string{"error: this agent's cluster is not running: listen: address in use"})
+	run(t, nil, "members", "-format=json", "-address", broken).expect(t, ExitFailed, []string{`"error": "listen: address in use"`}, nil)
 }

@@ -27,7 +27,7 @@ func (m *moment) resolve(start time.Time) time.Time {
 	return m.at
 }
 
-// Set accepts the formats of parseInstant, a time without seconds, a time without a zone, which is in UTC, and a time of day.
+// Set accepts the formats of ParseInstant, a time without seconds, a time without a zone, which is in UTC, and a time of day.
 func (m *moment) Set(value string) (err error) {
 	m.isGiven = true
 	for _, layout := range []string{"15:04", time.TimeOnly} {
@@ -41,14 +41,14 @@ func (m *moment) Set(value string) (err error) {
 			value = parsed.Format(time.RFC3339)
 		}
 	}
-	if m.at, err = parseInstant(value); errors.Is(err, errNotInstant) {
+	if m.at, err = ParseInstant(value); errors.Is(err, ErrNotInstant) {
 		return errors.New("expected a time such as 09:00, 2026-03-29T01:30:00Z or 2026-03-29")
 	}
 	return err
 }
 
 // momentFlag adds an option that names a future instant.
-func momentFlag(f flagSet, name, usage string) *moment {
+func momentFlag(f FlagSet, name, usage string) *moment {
 	m := new(moment)
 	f.Func(name, usage, m.Set)
 	return m

@@ -24,7 +24,7 @@ func TestTimeOfDayInAPeriod(t *testing.T) {
 		"-from 2026-03-07T22:00Z -until 02:00":   "03-07 22:00:00 to 03-08 02:00:00",
 		"-from 22:00 -until 2026-03-04T01:00:00": "03-01 22:00:00 to 03-04 01:00:00",
 	} {
-		flags := flagSet{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
+		flags := FlagSet{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
 		period := periodFlags(flags, api.PlannedPause, maxPause)
 		require.NoError(t, flags.Parse(strings.Fields(options)), options)
 		from, length, err := period.resolve(now)
@@ -35,13 +35,13 @@ func TestTimeOfDayInAPeriod(t *testing.T) {
 }
 
 func TestInvalidOptionsOfAPause(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, nil)}
+	env := map[string]string{EnvAddress: serve(t, nil)}
 	for options, want := range map[string]string{
 		"-until 25:00":         "expected a time such as 09:00",
 		"-wait -from 09:00":    "-wait cannot be combined with -from",
 		"-wait -node a":        "-wait needs a pause on all nodes",
 		"-wait -cluster=false": "-wait needs a pause on all nodes",
 	} {
-		run(t, env, append([]string{"pause", "backup"}, strings.Fields(options)...)...).expect(t, exitMisuse, nil, []string{want})
+		run(t, env, append([]string{"pause", "backup"}, strings.Fields(options)...)...).expect(t, ExitMisuse, nil, []string{want})
 	}
 }

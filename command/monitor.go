@@ -18,27 +18,28 @@ import (
 // monitorPause is the time between two attempts to reconnect.
 const monitorPause = time.Second
 
-func monitorCommand(c *command) action {
-	c.describe("Follow an agent's log", "[options]", `
+// MonitorCommand defines "yacron2 monitor".
+func MonitorCommand(c *Command) Action {
+	c.Describe("Follow an agent's log", "[options]", `
 Prints the agent's log until interrupted, one entry per line. -log-level does
 not affect the agent's own output. After a lost connection, the command resumes
 and reports any gap. If the agent uses tokens, it needs the scope operate.
 
 Exit codes: 1 could not connect or reconnect, 2 invalid usage.`)
 	var filter api.MonitorFilter
-	c.flags.StringVar(&filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own log level.")
-	c.flags.IntVar(&filter.Last, "last", 0, "Start with the last `N` buffered lines (1024 at most).")
+	c.Flags.StringVar(&filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own log level.")
+	c.Flags.IntVar(&filter.Last, "last", 0, "Start with the last `N` buffered lines (1024 at most).")
 	retry := new(30 * time.Second)
-	c.flags.duration(retry, "retry", "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.")
-	c.formatFlag()
+	c.Flags.ConfigDuration(retry, "retry", "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
 		switch {
 		case !slices.Contains(api.LogLevels(), filter.Level):
-			return usagef("unknown log level %q%s", filter.Level, didYouMean(filter.Level, api.LogLevels()))
+			return Usagef("unknown log level %q%s", filter.Level, DidYouMean(filter.Level, api.LogLevels()))
 		case filter.Last < 0 || filter.Last > 1024:
-			return usagef("-last=%d: must be a number from 0 to 1024", filter.Last)
+			return Usagef("-last=%d: must be a number from 0 to 1024", filter.Last)
 		case *retry < 0:
-			return usagef("-retry=%s: must be 0s or longer", *retry)
+			return Usagef("-retry=%s: must be 0s or longer", *retry)
 		}
 		return monitor(ctx, c, filter, *retry)
 	}
@@ -46,10 +47,10 @@ Exit codes: 1 could not connect or reconnect, 2 invalid usage.`)
 
 // monitor prints lines, and reconnects until the agent has been unreachable for retry. It does
 // not retry the first connection.
-func monitor(ctx context.Context, c *command, filter api.MonitorFilter, retry time.Duration) error {
+func monitor(ctx context.Context, c *Command, filter api.MonitorFilter, retry time.Duration) error {
 	var deadline time.Time // for reconnecting; zero before the first response
 	for {
-		err := c.client.Monitor(ctx, filter, func(line api.AgentLine) error {
+		err := c.Client.Monitor(ctx, filter, func(line api.AgentLine) error {
 			filter.After = line.ID
 			return printAgentLine(c, line)
 		})
@@ -58,7 +59,7 @@ func monitor(ctx context.Context, c *command, filter api.MonitorFilter, retry ti
 			return err
 		case ok && lost.Began:
 			deadline = time.Now().Add(retry)
-			c.hintf("lost the connection to %s: retrying for %s", c.client.Address(), retry)
+			c.Hintf("lost the connection to %s: retrying for %s", c.Client.Address(), retry)
 		case !time.Now().Before(deadline):
 			return err
 		}
@@ -69,15 +70,15 @@ func monitor(ctx context.Context, c *command, filter api.MonitorFilter, retry ti
 }
 
 // printAgentLine prints one line, in the form that the agent's log has.
-func printAgentLine(c *command, line api.AgentLine) error {
-	if c.format == formatJSON {
-		return c.json(struct {
+func printAgentLine(c *Command, line api.AgentLine) error {
+	if c.Format == FormatJSON {
+		return c.JSON(struct {
 			ID string `json:"id"`
 			api.AgentLine
 		}{line.ID, line}, "")
 	}
 	text := fmt.Sprintf("%s %-7s ", line.At.UTC().Format("2006-01-02T15:04:05.000Z"), "["+strings.ToUpper(line.Level)+"]")
-	text += textIf(line.Component != "", line.Component+": ") + line.Message + textIf(len(line.Fields) > 0, ":")
+	text += If(line.Component != "", line.Component+": ") + line.Message + If(len(line.Fields) > 0, ":")
 	for _, key := range slices.Sorted(maps.Keys(line.Fields)) {
 		value := line.Fields[key]
 		if value == "" || strings.ContainsAny(value, " \t\n\"=") {
@@ -85,6 +86,6 @@ func printAgentLine(c *command, line api.AgentLine) error {
 		}
 		text += " " + key + "=" + value
 	}
-	_, err := fmt.Fprintln(c.Stdout, plain(text))
+	_, err := fmt.Fprintln(c.Stdout, Plain(text))
 	return err
 }

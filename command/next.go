@@ -17,8 +17,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-func nextCommand(c *command) action {
-	c.describe("List upcoming firings", "[options] [PATH...]", `
+// NextCommand defines "yacron2 next".
+func NextCommand(c *Command) Action {
+	c.Describe("List upcoming firings", "[options] [PATH...]", `
 Lists when jobs will run, in UTC and in each job's time zone, and notes the
 effects of daylight saving time. PATH is a file or a directory. Disabled jobs
 are listed only with -job.
@@ -33,15 +34,15 @@ To try a schedule without a configuration:
   yacron2 next -schedule "30 2 * * *" -timezone Europe/Berlin
 
 Add a PATH to also see jobs with the same schedule or start times.`)
-	source := c.sourceFlags()
-	source.bundleFlag(c, bundleUsage)
-	n := c.flags.Int("n", 10, "List at most `COUNT` firings. The default is 10, unless -to is given.")
-	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the job name used to compute hashed (H) fields.")
-	from := c.flags.bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
-	to := c.flags.bound("to", "List firings up to and including this `TIME`, or this date in each job's zone.")
+	source := c.SourceFlags()
+	source.BundleFlag(c, bundleUsage)
+	n := c.Flags.Int("n", 10, "List at most `COUNT` firings. The default is 10, unless -to is given.")
+	name := c.Flags.String("job", "", "List only this `JOB`. With -schedule: the job name used to compute hashed (H) fields.")
+	from := c.Flags.Bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
+	to := c.Flags.Bound("to", "List firings up to and including this `TIME`, or this date in each job's zone.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
-		c.flags.Func(option, usage, func(text string) error {
+		c.Flags.Func(option, usage, func(text string) error {
 			given = append(given, config.Given{Key: key, Text: text})
 			return nil
 		})
@@ -50,26 +51,26 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 	keyFlag("timezone", "timezone", "With -schedule: the IANA time `ZONE`. UTC by default.")
 	keyFlag("utc", "utc", "With -schedule: pass `no` to use this machine's time zone instead of UTC. Ignored if -timezone is set.")
 	keyFlag("day-match", "dayMatch", "With -schedule: `RULE` for combining the two day fields, \"and\" (default) or \"or\".")
-	c.formatFlag()
-	c.clientFlags()
+	c.FormatFlag()
+	c.ClientFlags()
 	return func(ctx context.Context) (err error) {
 		switch {
 		case *n < 1 || *n > maxUpcoming:
-			return usagef("-n=%d: must be 1 to %d", *n, maxUpcoming)
+			return Usagef("-n=%d: must be 1 to %d", *n, maxUpcoming)
 		case len(given) > 0 && !slices.ContainsFunc(given, func(g config.Given) bool { return g.Key == "schedule" }):
-			return usagef("-timezone, -utc and -day-match require -schedule: for jobs, set them in the configuration")
+			return Usagef("-timezone, -utc and -day-match require -schedule: for jobs, set them in the configuration")
 		case len(given) > 0 && *name != "" && !slices.ContainsFunc(given, hashed):
-			return usagef("-job and -schedule are mutually exclusive, unless the schedule has an H")
+			return Usagef("-job and -schedule are mutually exclusive, unless the schedule has an H")
 		case from.IsZero():
 			from.Time = c.Now()
 		}
 		window := firingWindow{from: *from, to: *to, limit: *n}
-		if !to.IsZero() && !c.flags.given("n") {
+		if !to.IsZero() && !c.Flags.Given("n") {
 			window.limit = maxUpcoming + 1 // enough to notice that the period is too long
 		}
 		cfg := &config.Config{}
-		if len(given) == 0 || source.given() || len(c.args) > 0 {
-			if cfg, err = source.load(c, agent.Load); err != nil {
+		if len(given) == 0 || source.Given() || len(c.Args) > 0 {
+			if cfg, err = source.Load(c, agent.Load); err != nil {
 				return err
 			}
 		}
@@ -88,9 +89,9 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			preview, diags := describe.Schedule(given, cfg.Jobs, from.Exclusive(zone), *n)
 			if diags.HasErrors() {
 				_ = diags.Errors().Render(c.Stderr)
-				return exitCode(exitFailed)
+				return ExitCode(ExitFailed)
 			}
-			return c.show(preview, nil, func() { printPreview(c.Env, preview) })
+			return c.Show(preview, nil, func() { printPreview(c.Env, preview) })
 		}
 		jobs := slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *jobspec.Job) bool { return !j.Enabled })
 		if *name != "" {
@@ -106,13 +107,13 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 		}
 		for _, j := range cfg.Jobs {
 			if *name == "" && j.DisabledReason != "" { // The file enables the job, so the reader expects it in the list.
-				c.warnf("%s is not listed, because %s", j.Name, j.DisabledReason)
+				c.Warnf("%s is not listed, because %s", j.Name, j.DisabledReason)
 			}
 		}
-		return c.show(firings, nil, func() {
+		return c.Show(firings, nil, func() {
 			printOwed(ctx, c, *name)
-			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, lists.Map(firings, func(f firing) []string {
-				return []string{instantText(f.At), localText(f.Local), string(f.Zone), f.Job, string(f.Note)}
+			c.PrintTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, lists.Map(firings, func(f Firing) []string {
+				return []string{Instant(f.At), localText(f.Local), string(f.Zone), f.Job, string(f.Note)}
 			}), noFirings)
 		})
 	}
@@ -125,8 +126,8 @@ func hashed(g config.Given) bool {
 
 const noFirings = "No upcoming firings."
 
-// firing is one row of the list.
-type firing struct {
+// Firing is one row of the list.
+type Firing struct {
 	Job   string         `json:"job"`
 	At    api.Instant    `json:"at"`
 	Local string         `json:"local"` // RFC 3339 in the job's zone
@@ -153,15 +154,15 @@ type firingWindow struct {
 }
 
 // list is like firings, but returns an error if the period is reversed or too long.
-func (w firingWindow) list(jobs []*jobspec.Job) ([]firing, error) {
+func (w firingWindow) list(jobs []*jobspec.Job) ([]Firing, error) {
 	// Dates depend on the zone, so the period can be empty for only some of the jobs.
 	hasPeriod := func(j *jobspec.Job) bool { return !w.endsBefore(w.from.First(j.Location), j.Location) }
 	if len(jobs) > 0 && !slices.ContainsFunc(jobs, hasPeriod) {
-		return nil, usagef("-to is before the start of the period").withHint("set -from to list past firings")
+		return nil, Usagef("-to is before the start of the period").WithHint("set -from to list past firings")
 	}
 	list := w.firings(jobs)
 	if len(list) > maxUpcoming {
-		return nil, usagef("the period has more than %d firings", maxUpcoming).withHint("choose a shorter period, or limit the list with -job or -n")
+		return nil, Usagef("the period has more than %d firings", maxUpcoming).WithHint("choose a shorter period, or limit the list with -job or -n")
 	}
 	return list, nil
 }
@@ -171,8 +172,8 @@ func (w firingWindow) endsBefore(at time.Time, zone *time.Location) bool {
 }
 
 // firings returns the first firings of all jobs together, by instant and then in the order of the jobs.
-func (w firingWindow) firings(jobs []*jobspec.Job) []firing {
-	list, n := []firing{}, w.limit
+func (w firingWindow) firings(jobs []*jobspec.Job) []Firing {
+	list, n := []Firing{}, w.limit
 	var cutoff time.Time // the list has enough firings up to this instant; zero: not yet
 	for _, j := range jobs {
 		for after, left := w.from.Exclusive(j.Location), n; left > 0 && !j.Schedule.Reboot(); left-- {
@@ -188,7 +189,7 @@ func (w firingWindow) firings(jobs []*jobspec.Job) []firing {
 			if len(j.After) > 0 {
 				o.Note = j.ScheduleText
 			}
-			list = append(list, firing{j.Name, api.At(o.At), o.Local.Format(time.RFC3339), api.NullString(j.Timezone), api.NullString(o.Note)})
+			list = append(list, Firing{j.Name, api.At(o.At), o.Local.Format(time.RFC3339), api.NullString(j.Timezone), api.NullString(o.Note)})
 		}
 		if len(list) > 2*n {
 			list = earliest(list, n)
@@ -198,47 +199,47 @@ func (w firingWindow) firings(jobs []*jobspec.Job) []firing {
 	return earliest(list, n)
 }
 
-func earliest(list []firing, n int) []firing {
-	slices.SortStableFunc(list, func(a, b firing) int { return a.At.Compare(b.At.Time) })
+func earliest(list []Firing, n int) []Firing {
+	slices.SortStableFunc(list, func(a, b Firing) int { return a.At.Compare(b.At.Time) })
 	return list[:min(len(list), n)]
 }
 
 // printOwed lists the waiting firings of a job, or of all jobs if job is "". Only an agent knows these firings, so
 // nothing is printed unless an agent's address was given. An unreachable agent causes only a warning, because the
 // upcoming firings can be computed from the files.
-func printOwed(ctx context.Context, c *command, job string) {
-	if c.address == "" {
+func printOwed(ctx context.Context, c *Command, job string) {
+	if c.Address == "" {
 		return
 	}
-	jobs, err := c.fetchJobs(ctx, api.JobQuery{Name: job})
+	jobs, err := c.FetchJobs(ctx, api.JobQuery{Name: job})
 	if err != nil {
-		c.warnf("cannot list the firings that are waiting to run: %v", err)
+		c.Warnf("cannot list the firings that are waiting to run: %v", err)
 	}
 	var rows [][]string
 	for _, j := range jobs {
 		if j.Owed != nil {
-			rows = append(rows, []string{j.Name, owedText(j.Owed)})
+			rows = append(rows, []string{j.Name, OwedText(j.Owed)})
 		}
 	}
 	if len(rows) > 0 {
-		c.table([]string{"JOB", "OWED"}, rows)
-		c.printf("\n")
+		c.Table([]string{"JOB", "OWED"}, rows)
+		c.Printf("\n")
 	}
 }
 
 // printPreview lists the firings of the schedule in -schedule, and warnings about it.
 func printPreview(e Env, preview api.SchedulePreview) {
-	e.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, lists.Map(preview.Firings, func(f api.Firing) []string {
-		return []string{instantText(f.At), localText(f.Local), string(preview.Timezone), string(f.Note)}
+	e.PrintTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, lists.Map(preview.Firings, func(f api.Firing) []string {
+		return []string{Instant(f.At), localText(f.Local), string(preview.Timezone), string(f.Note)}
 	}), noFirings)
 	if names := preview.Jobs; len(names) > 0 {
 		rest := preview.JobsTotal - len(names)
-		e.printf("Jobs with the same schedule: %s%s.\n", plain(strings.Join(names, ", ")), textIf(rest > 0, fmt.Sprintf(" and %d more", rest)))
+		e.Printf("Jobs with the same schedule: %s%s.\n", Plain(strings.Join(names, ", ")), If(rest > 0, fmt.Sprintf(" and %d more", rest)))
 	}
 	for _, w := range preview.Warnings {
-		e.warnf("%s", w.Message)
+		e.Warnf("%s", w.Message)
 		if w.Hint != "" {
-			e.hintf("%s", w.Hint)
+			e.Hintf("%s", w.Hint)
 		}
 	}
 }
@@ -252,5 +253,5 @@ func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err er
 	if i := slices.Index(names, name); i >= 0 {
 		return jobs[i], nil
 	}
-	return job, failf("the configuration has no job %q%s", name, didYouMean(name, names))
+	return job, Failf("the configuration has no job %q%s", name, DidYouMean(name, names))
 }

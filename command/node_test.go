@@ -10,7 +10,7 @@ import (
 func TestDrainOfARemovedNodeSaysHowToClearIt(t *testing.T) {
 	for peer, want := range map[api.NullString]bool{"b": false, "": false, "c": true} { // a peer without a name may be b
 		cluster := &api.Cluster{Enabled: true, NodeName: "a", Peers: []api.Peer{{NodeName: peer}}}
-		if text := drainText(cluster, api.Drain{Node: "b"}); strings.Contains(text, "yacron2 node undrain b") != want {
+		if text := DrainText(cluster, api.Drain{Node: "b"}); strings.Contains(text, "yacron2 node undrain b") != want {
 			t.Errorf("with the peer %q: %s", peer, text)
 		}
 	}

@@ -9,20 +9,20 @@ import (
 // This file implements the -node option of "why" and "job history" for shared jobs.
 
 // noteIgnoredNode says so if -node has no effect, because the nodes share the firings of the job in the arguments.
-func noteIgnoredNode(ctx context.Context, c *command) {
-	node := c.flags.Lookup("node").Value.String()
+func noteIgnoredNode(ctx context.Context, c *Command) {
+	node := c.Flags.Lookup("node").Value.String()
 	if node == "" {
 		return
 	}
-	job, err := c.client.Job(ctx, c.job) // The next request reports an error.
-	if err == nil && job.Host == "" && !runsOnEachNode(&job) {
-		c.hintf("showing all nodes, because they share the firings of %s: %s lists its runs on that node",
-			c.job, shell.Join("yacron2", "runs", "-job", c.job, "-node", node))
+	job, err := c.Client.Job(ctx, c.Job) // The next request reports an error.
+	if err == nil && job.Host == "" && !RunsOnEachNode(&job) {
+		c.Hintf("showing all nodes, because they share the firings of %s: %s lists its runs on that node",
+			c.Job, shell.Join("yacron2", "runs", "-job", c.Job, "-node", node))
 	}
 }
 
 // checkNodeOfNoRecords returns an error if a node without any records is no member, and is thus probably misspelled.
-func checkNodeOfNoRecords(ctx context.Context, c *command, node string, records int) error {
+func checkNodeOfNoRecords(ctx context.Context, c *Command, node string, records int) error {
 	if node == "" || records > 0 {
 		return nil
 	}

@@ -7,24 +7,24 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// noteUncaptured says so if the standard output of the job is not captured.
-func noteUncaptured(ctx context.Context, c *command) {
-	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout && !job.KeepStdout {
-		c.hintf("the standard output of %s is not stored, because captureStdout or history.keepStdout is false: "+
-			"look for it in the output of the agent, such as journalctl -t yacron2", c.job)
+// NoteUncaptured says so if the standard output of the job is not captured.
+func NoteUncaptured(ctx context.Context, c *Command) {
+	if job, err := c.Client.Job(ctx, c.Job); err == nil && !job.CaptureStdout && !job.KeepStdout {
+		c.Hintf("the standard output of %s is not stored, because captureStdout or history.keepStdout is false: "+
+			"look for it in the output of the agent, such as journalctl -t yacron2", c.Job)
 	}
 }
 
-// printLine writes a line of a job's output to the same stream of the command, and a note to standard error. On a
+// PrintLine writes a line of a job's output to the same stream of the command, and a note to standard error. On a
 // terminal it escapes control sequences unless raw is true.
-func printLine(e Env, line api.LogLine, raw bool) error {
+func PrintLine(e Env, line api.LogLine, raw bool) error {
 	w := e.Stdout
 	if line.Stream == "stderr" || line.Stream == api.StreamAgent {
 		w = e.Stderr
 	}
 	if !raw && e.Terminal(w) {
-		line.Line = escapeControls(line.Line)
+		line.Line = EscapeControls(line.Line)
 	}
-	_, err := io.WriteString(w, line.Line+textIf(!line.Partial, "\n"))
+	_, err := io.WriteString(w, line.Line+If(!line.Partial, "\n"))
 	return err
 }

@@ -8,38 +8,38 @@ import (
 )
 
 // targetPatterns returns a pattern for each pause or silence that the selection stands for.
-func targetPatterns(c *command) []string {
-	if len(c.selection.Patterns) == 0 && len(c.selection.Labels) > 0 {
+func targetPatterns(c *Command) []string {
+	if len(c.Selection.Patterns) == 0 && len(c.Selection.Labels) > 0 {
 		return []string{"*"}
 	}
-	return c.selection.Patterns
+	return c.Selection.Patterns
 }
 
 // changeEach calls change for each pattern, and continues after a failure. If there are several, it first checks all names,
 // so that a misspelled name changes nothing. With -format=json, it prints the results of several patterns as one list.
-func changeEach(ctx context.Context, c *command, patterns []string, change func(pattern string) error) error {
+func changeEach(ctx context.Context, c *Command, patterns []string, change func(pattern string) error) error {
 	if len(patterns) > 1 {
-		if err := checkNames(ctx, c, patterns); err != nil {
+		if err := CheckNames(ctx, c, patterns); err != nil {
 			return err
 		}
 	}
-	stdout, client, code := c.Stdout, c.client, exitOK
-	printsList, results := c.format == formatJSON && len(patterns) > 1, []json.RawMessage{}
+	stdout, client, code := c.Stdout, c.Client, ExitOK
+	printsList, results := c.Format == FormatJSON && len(patterns) > 1, []json.RawMessage{}
 	for _, pattern := range patterns {
 		var result bytes.Buffer
 		if printsList {
 			c.Stdout = &result
 		}
-		c.client = client // A change may have pointed it to the host of its job.
-		if code = max(code, c.report(change(pattern))); code == exitMisuse {
-			return exitCode(code)
+		c.Client = client // A change may have pointed it to the host of its job.
+		if code = max(code, c.Report(change(pattern))); code == ExitMisuse {
+			return ExitCode(code)
 		}
 		if result.Len() > 0 {
 			results = append(results, result.Bytes())
 		}
 	}
 	if c.Stdout = stdout; printsList {
-		return cmp.Or[error](c.json(results, "  "), exitCode(code))
+		return cmp.Or[error](c.JSON(results, "  "), ExitCode(code))
 	}
-	return exitCode(code)
+	return ExitCode(code)
 }

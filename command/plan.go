@@ -16,8 +16,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-func planCommand(c *command) action {
-	c.describe("Show how files would change the jobs", "[options] PATH...", `
+// PlanCommand defines "yacron2 plan".
+func PlanCommand(c *Command) Action {
+	c.Describe("Show how files would change the jobs", "[options] PATH...", `
 Compares the jobs in a directory, or in files, with those of the connected
 agent. Lists the jobs that would be added, changed or removed, how their next
 firings would move, what work would be dropped, and which pauses, silences and
@@ -34,13 +35,13 @@ Other sections, and the contents of env_file and fromFile, are not compared.
 Possible secrets appear as ***. Comparing them needs the scope operate.
 
 Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
-	detailed := c.flags.Bool(detailedExitcode, false, "Exit with 0 for no change, 2 for changes, and 1 for any error, including invalid usage.")
-	c.formatFlag()
+	detailed := c.Flags.Bool(DetailedExitcode, false, "Exit with 0 for no change, 2 for changes, and 1 for any error, including invalid usage.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
-		if len(c.args) == 0 {
-			return usagef("a directory is required")
+		if len(c.Args) == 0 {
+			return Usagef("a directory is required")
 		}
-		current, err := c.client.Definitions(ctx)
+		current, err := c.Client.Definitions(ctx)
 		if err != nil {
 			return err
 		}
@@ -57,8 +58,8 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 			return err
 		}
 		p, err := makePlan(ctx, c, &current, jobs, alerts)
-		if err = c.show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && !p.isEmpty() {
-			return exitCode(exitNo)
+		if err = c.Show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && !p.isEmpty() {
+			return ExitCode(ExitNo)
 		}
 		return err
 	}
@@ -78,9 +79,9 @@ func sourcesFor(current *api.Definitions) config.Sources {
 }
 
 // defineJobs reads the jobs in the command's arguments, as an agent would from its own configuration.
-func defineJobs(c *command, sources config.Sources) ([]config.Definition, error) {
-	var s source
-	if err := s.resolve(c); err != nil {
+func defineJobs(c *Command, sources config.Sources) ([]config.Definition, error) {
+	var s Source
+	if err := s.Resolve(c); err != nil {
 		return nil, err
 	}
 	sources.Dirs, sources.Files = s.ConfigDirs, s.ConfigFiles
@@ -88,29 +89,29 @@ func defineJobs(c *command, sources config.Sources) ([]config.Definition, error)
 	return jobs, diagnosed(c.Env, diags)
 }
 
-// defineApplied is define for an agent with an apply section.
-func defineApplied(ctx context.Context, c *command, current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
+// defineApplied is defineJobs for an agent with an apply section.
+func defineApplied(ctx context.Context, c *Command, current *api.Definitions, sources config.Sources) ([]config.Definition, error) {
 	files, jobs, _, err := pack(c, sources)
 	if err != nil {
 		return nil, err
 	}
 	if err := config.CheckProject(current.Project, files); err != nil {
-		c.warnf("%v", err)
+		c.Warnf("%v", err)
 	}
-	if err := checkOlderMembers(ctx, c.client, current, files); err != nil {
-		c.warnf("%v", err)
+	if err := checkOlderMembers(ctx, c.Client, current, files); err != nil {
+		c.Warnf("%v", err)
 	}
 	return jobs, nil
 }
 
 // pack reads the directories that are the command's arguments, as a version to apply.
-func pack(c *command, sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
-	for _, path := range c.args {
+func pack(c *Command, sources config.Sources) (*config.Bundle, []config.Definition, config.Diagnostics, error) {
+	for _, path := range c.Args {
 		if info, err := os.Stat(path); err == nil && !info.IsDir() {
-			return nil, nil, nil, usagef("%s must be a directory, because the agent has an apply section", path)
+			return nil, nil, nil, Usagef("%s must be a directory, because the agent has an apply section", path)
 		}
 	}
-	bundle, jobs, diags := config.Pack(c.args, sources)
+	bundle, jobs, diags := config.Pack(c.Args, sources)
 	_ = diags.LeftOut().Render(c.Stderr)
 	return bundle, jobs, diags, diagnosed(c.Env, diags)
 }
@@ -124,8 +125,8 @@ func diagnosed(e Env, diags config.Diagnostics) error {
 	return nil
 }
 
-// plan is the JSON output of plan.
-type plan struct {
+// Plan is the JSON output of plan.
+type Plan struct {
 	Node    string      `json:"node"` // the connected agent
 	Added   int         `json:"added"`
 	Changed int         `json:"changed"`
@@ -142,10 +143,10 @@ type plan struct {
 }
 
 // isEmpty reports whether the plan changes nothing that could be compared.
-func (p *plan) isEmpty() bool { return len(p.Jobs)+len(p.Alerts)+len(p.Rerouted) == 0 }
+func (p *Plan) isEmpty() bool { return len(p.Jobs)+len(p.Alerts)+len(p.Rerouted) == 0 }
 
 // changeOf returns the change of a job, or nil.
-func (p *plan) changeOf(name string) *jobChange {
+func (p *Plan) changeOf(name string) *jobChange {
 	i, found := slices.BinarySearchFunc(p.Jobs, name, func(j jobChange, name string) int { return strings.Compare(j.Name, name) })
 	if !found {
 		return nil
@@ -154,7 +155,7 @@ func (p *plan) changeOf(name string) *jobChange {
 }
 
 // namesWith returns the names of the jobs that get an action.
-func (p *plan) namesWith(action string) (names []string) {
+func (p *Plan) namesWith(action string) (names []string) {
 	for _, j := range p.Jobs {
 		if j.Action == action {
 			names = append(names, j.Name)
@@ -198,41 +199,41 @@ type keyChange struct {
 }
 
 // makePlan compares jobs with those of the agent, and warns about what the result leaves out.
-func makePlan(ctx context.Context, c *command, current *api.Definitions, jobs []config.Definition, alerts config.AlertSections) (plan, error) {
+func makePlan(ctx context.Context, c *Command, current *api.Definitions, jobs []config.Definition, alerts config.AlertSections) (Plan, error) {
 	own := make(map[string]bool, len(current.HostJobs))
 	for _, name := range current.HostJobs {
 		own[name] = true
 	}
 	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.Name] }); i >= 0 {
-		return plan{}, failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
-			withHint("define the job either in the host's configuration or in the applied files, not in both")
+		return Plan{}, Failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
+			WithHint("define the job either in the host's configuration or in the applied files, not in both")
 	}
 	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.RenamedFrom] }); i >= 0 {
-		return plan{}, failf("job %q is renamed from %q, which node %s still has in its own configuration", jobs[i].Job.Name, jobs[i].Job.RenamedFrom, current.Node).
-			withHint("remove the job from the host's configuration first")
+		return Plan{}, Failf("job %q is renamed from %q, which node %s still has in its own configuration", jobs[i].Job.Name, jobs[i].Job.RenamedFrom, current.Node).
+			WithHint("remove the job from the host's configuration first")
 	}
 	if err := checkNewRenames(current, jobs); err != nil {
-		return plan{}, err
+		return Plan{}, err
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
 	addFileDifferences(ctx, c, &p, jobs)
 	planAlerts(c, &p, current, jobs, alerts)
 	if p.Uncompared > 0 {
-		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
+		c.Warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", Count(p.Uncompared, "value"))
 	}
 	warnOfEndedSchedules(c.Env, p, jobs, current.Now.Time)
 	addEnds(ctx, c, &p, current, jobs)
-	others, _ := c.client.Differences(ctx) // only for the warning
+	others, _ := c.Client.Differences(ctx) // only for the warning
 	for _, d := range others {
-		c.warnf("this plan is for node %s, and node %s has different jobs: yacron2 members lists the differences", current.Node, d.Node)
+		c.Warnf("this plan is for node %s, and node %s has different jobs: yacron2 members lists the differences", current.Node, d.Node)
 	}
 	return p, nil
 }
 
 // compareJobs returns the changes that turn the current jobs into the given jobs.
-func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
-	p := plan{Node: current.Node, Jobs: []jobChange{}}
+func compareJobs(current *api.Definitions, jobs []config.Definition) Plan {
+	p := Plan{Node: current.Node, Jobs: []jobChange{}}
 	gone := make(map[string]api.Definition, len(current.Jobs))
 	for _, d := range current.Jobs {
 		gone[d.Name] = d
@@ -271,7 +272,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 }
 
 // compareKeys returns the keys whose values differ. Keys that are no longer set come last.
-func (p *plan) compareKeys(before, after []api.DefinedValue) (changes []keyChange) {
+func (p *Plan) compareKeys(before, after []api.DefinedValue) (changes []keyChange) {
 	unset := make(map[string]*api.DefinedValue, len(before))
 	for i := range before {
 		unset[before[i].Key] = &before[i]
@@ -310,30 +311,30 @@ func dropped(work api.Work, next *jobspec.Job, keys []keyChange) api.Work {
 	return api.Work{}
 }
 
-func printPlan(e Env, p plan) {
+func printPlan(e Env, p Plan) {
 	if p.isEmpty() {
-		e.printf("No changes: node %s already has these jobs.\n", plain(p.Node))
+		e.Printf("No changes: node %s already has these jobs.\n", Plain(p.Node))
 		return
 	}
 	signs := map[string]string{actionAdd: "+", actionChange: "~", actionRemove: "-"}
 	for _, j := range p.Jobs {
-		e.printf("%s %s\n", signs[j.Action], plain(j.Name))
+		e.Printf("%s %s\n", signs[j.Action], Plain(j.Name))
 		printKeys(e, j.Keys, j.Action == actionAdd)
 		switch before, after := instantsText(j.NextBefore), instantsText(j.NextAfter); {
 		case before == after:
 		case j.Action == actionAdd:
-			e.printf("    next firings: %s\n", after)
+			e.Printf("    next firings: %s\n", after)
 		default:
-			e.printf("    next firings: %s\n               -> %s\n", before, after)
+			e.Printf("    next firings: %s\n               -> %s\n", before, after)
 		}
 		printDropped(e, j.Dropped)
 		printMarks(e, "ENDS", j.Ends, j.Unless)
 		printRename(e, j)
-		e.printf("\n")
+		e.Printf("\n")
 	}
 	printMoves(e, p.Moved)
 	printAlertChanges(e, p)
-	e.printf("Plan: %d to add, %d to change, %d to remove.%s\n", p.Added, p.Changed, p.Removed, textIf(len(p.Alerts) > 0, " The settings for alerts change."))
+	e.Printf("Plan: %d to add, %d to change, %d to remove.%s\n", p.Added, p.Changed, p.Removed, If(len(p.Alerts) > 0, " The settings for alerts change."))
 }
 
 // printKeys prints changed keys. isNew leaves out their former values.
@@ -346,11 +347,11 @@ func printKeys(e Env, keys []keyChange, isNew bool) {
 		case k.hasSeveralLines():
 			printLineDifference(e, k)
 		case isNew:
-			e.printf("    %s: %s\n", plain(k.Key), after)
+			e.Printf("    %s: %s\n", Plain(k.Key), after)
 		case before == after:
-			e.printf("    %s: %s (changed)\n", plain(k.Key), after)
+			e.Printf("    %s: %s (changed)\n", Plain(k.Key), after)
 		default:
-			e.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
+			e.Printf("    %s: %s -> %s\n", Plain(k.Key), before, after)
 		}
 	}
 }
@@ -363,7 +364,7 @@ func settingText(text *string) string {
 }
 
 func instantsText(list []api.Instant) string {
-	return cmp.Or(strings.Join(lists.Map(list, instantText), ", "), "none")
+	return cmp.Or(strings.Join(lists.Map(list, Instant), ", "), "none")
 }
 
 // checkOlderMembers returns an error if a node of the previous release keeps the files from being applied.

@@ -37,7 +37,7 @@ type routeMove struct {
 
 // planAlerts adds the changes of alerts to a plan, and warns of routes that would receive nothing. written are the
 // sections in the planned files.
-func planAlerts(c *command, p *plan, current *api.Definitions, jobs []config.Definition, written config.AlertSections) {
+func planAlerts(c *Command, p *Plan, current *api.Definitions, jobs []config.Definition, written config.AlertSections) {
 	if current.Alerts == nil {
 		return
 	}
@@ -48,7 +48,7 @@ func planAlerts(c *command, p *plan, current *api.Definitions, jobs []config.Def
 		before, after := effectiveSection(current.Alerts.Sections, key), effectiveSection(next, key)
 		change := sectionChange{Section: key, Keys: p.compareKeys(before.Values, after.Values)}
 		if before.Key != "" && after.Key != "" && before.Applied != after.Applied {
-			change.Source = cmp.Or(textIf(after.Applied, sourceApplied), sourceHost)
+			change.Source = cmp.Or(If(after.Applied, sourceApplied), sourceHost)
 		}
 		if len(change.Keys) > 0 || change.Source != "" {
 			p.Alerts = append(p.Alerts, change)
@@ -56,7 +56,7 @@ func planAlerts(c *command, p *plan, current *api.Definitions, jobs []config.Def
 	}
 	p.compareRoutes(routesOf(current.Alerts.Sections), routesOf(next), routedJobs(current, jobs))
 	for _, name := range p.UnusedRoutes {
-		c.warnf("the route %q matches no job, or only jobs that an earlier route takes", name)
+		c.Warnf("the route %q matches no job, or only jobs that an earlier route takes", name)
 	}
 }
 
@@ -103,7 +103,7 @@ func routedJobs(current *api.Definitions, jobs []config.Definition) (all []route
 }
 
 // compareRoutes finds the jobs that move to a different route, and the routes that are left without a job.
-func (p *plan) compareRoutes(before, after []config.Route, jobs []routedJob) {
+func (p *Plan) compareRoutes(before, after []config.Route, jobs []routedJob) {
 	used := make(map[string]bool)
 	moves := make(map[routeMove]bool) // Several hosts can have a job of the same name.
 	for _, job := range jobs {
@@ -123,21 +123,21 @@ func (p *plan) compareRoutes(before, after []config.Route, jobs []routedJob) {
 	}
 }
 
-func printAlertChanges(e Env, p plan) {
+func printAlertChanges(e Env, p Plan) {
 	for _, change := range p.Alerts {
-		e.printf("~ section %s\n", change.Section)
+		e.Printf("~ section %s\n", change.Section)
 		switch change.Source {
 		case sourceApplied:
-			e.printf("    The applied section replaces the hosts' own.\n")
+			e.Printf("    The applied section replaces the hosts' own.\n")
 		case sourceHost:
-			e.printf("    Each host's own section is in effect again. This plan shows the section of %s.\n", plain(p.Node))
+			e.Printf("    Each host's own section is in effect again. This plan shows the section of %s.\n", Plain(p.Node))
 		}
 		printKeys(e, change.Keys, false)
-		e.printf("\n")
+		e.Printf("\n")
 	}
 	for _, same := range lists.Group(p.Rerouted, func(m routeMove) string { return m.From + "\n" + m.To }) {
 		names := lists.Map(same, func(m routeMove) string { return m.Name })
-		e.printf("Alerts move from %s to %s: %s\n\n", routeText(same[0].From), routeText(same[0].To), plain(namesText(names, listedMoves)))
+		e.Printf("Alerts move from %s to %s: %s\n\n", routeText(same[0].From), routeText(same[0].To), Plain(Names(names, listedMoves)))
 	}
 }
 
@@ -148,5 +148,5 @@ func routeText(name string) string {
 	if name == "" {
 		return "onProblem.report"
 	}
-	return "the route " + plain(name)
+	return "the route " + Plain(name)
 }

@@ -23,22 +23,22 @@ type jobMarks struct {
 }
 
 // addEnds asks the agent about the jobs that a plan removes or relabels. It records what ends with them, and warns of their runs.
-func addEnds(ctx context.Context, c *command, p *plan, current *api.Definitions, next []config.Definition) {
+func addEnds(ctx context.Context, c *Command, p *Plan, current *api.Definitions, next []config.Definition) {
 	vanishing := vanishingJobs(p, current, next)
 	if len(vanishing) == 0 {
 		return
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Host: p.Node, Brief: true})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Host: p.Node, Brief: true})
 	if err != nil {
-		c.warnf("the plan does not list the pauses and problems that it ends: %v", err)
+		c.Warnf("the plan does not list the pauses and problems that it ends: %v", err)
 		return
 	}
-	silences, err := c.client.Silences(ctx)
+	silences, err := c.Client.Silences(ctx)
 	if err != nil {
-		c.warnf("the plan does not list the silences that it ends: %v", err)
+		c.Warnf("the plan does not list the silences that it ends: %v", err)
 	}
 
-	planned := laterPeriods(ctx, c)
+	planned := LaterPeriods(ctx, c)
 	nextJobs := make(map[string]*jobspec.Job, len(next))
 	for _, d := range next {
 		nextJobs[d.Job.Name] = d.Job
@@ -66,13 +66,13 @@ func addEnds(ctx context.Context, c *command, p *plan, current *api.Definitions,
 		}
 	}
 	if len(running) > 0 {
-		c.warnf("removing a job does not end its runs, and these jobs are running: %s", namesText(running, manyMembers))
+		c.Warnf("removing a job does not end its runs, and these jobs are running: %s", Names(running, ManyMembers))
 	}
 }
 
 // vanishingJobs returns the changes that remove the name of a job, or edit its labels, by name. A crontab entry is named
 // after its line number, and its marks follow its command, so an entry vanishes if its file no longer contains the command.
-func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
+func vanishingJobs(p *Plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
 	crontabs := make(map[string]map[string]bool) // the commands in each file
 	for _, d := range next {
 		if d.Job.Entry == nil {
@@ -129,7 +129,7 @@ func valueOf(d api.Definition, key string) string {
 // marksOf returns the marks of a job.
 func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jobMarks {
 	matches := func(pattern string, labels api.Labels) bool {
-		return targetOf(pattern, labels).Matches(j.Name, j.Labels)
+		return TargetOf(pattern, labels).Matches(j.Name, j.Labels)
 	}
 	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
 	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
@@ -145,7 +145,7 @@ func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jo
 			m.Planned = append(m.Planned, p)
 		}
 	}
-	for _, condition := range healthOf(j).Conditions {
+	for _, condition := range HealthOf(j).Conditions {
 		if condition.IsProblem() {
 			m.Problems = append(m.Problems, condition.Kind)
 		}
@@ -157,14 +157,14 @@ func marksOf(j *api.Job, silences []api.Silence, planned []api.PlannedPeriod) jo
 // pause or silence is only lost if an added job does not match.
 func (m jobMarks) lostTo(added ...*jobspec.Job) jobMarks {
 	return m.without(func(pattern string, labels api.Labels) bool {
-		escapes := func(j *jobspec.Job) bool { return !targetOf(pattern, labels).Matches(j.Name, j.Labels) }
+		escapes := func(j *jobspec.Job) bool { return !TargetOf(pattern, labels).Matches(j.Name, j.Labels) }
 		return strings.Contains(pattern, "*") && !slices.ContainsFunc(added, escapes)
 	})
 }
 
 // splitByLabels returns the marks that a job keeps and loses when it gets the given labels.
 func (m jobMarks) splitByLabels(next map[string]string) (kept, lost jobMarks) {
-	stays := func(_ string, labels api.Labels) bool { return targetOf("*", labels).Matches("", next) }
+	stays := func(_ string, labels api.Labels) bool { return TargetOf("*", labels).Matches("", next) }
 	lost = m.without(stays)
 	lost.Problems = nil
 	return m.without(func(pattern string, labels api.Labels) bool { return !stays(pattern, labels) }), lost
@@ -189,10 +189,10 @@ func (m jobMarks) texts() (texts []string) {
 		texts = append(texts, "its pause "+health.PauseText(&p))
 	}
 	for _, s := range m.Silences {
-		texts = append(texts, "its silence ("+silenceSubject(s)+") until "+instantText(s.Until)+prefixed(" by ", s.By)+prefixed(": ", s.Note))
+		texts = append(texts, "its silence ("+SilenceSubject(s)+") until "+Instant(s.Until)+Prefixed(" by ", s.By)+Prefixed(": ", s.Note))
 	}
 	for _, p := range m.Planned {
-		texts = append(texts, "its planned "+p.Kind+" from "+instantText(p.From)+" until "+instantText(p.Until)+prefixed(" by ", p.By)+prefixed(": ", p.Note))
+		texts = append(texts, "its planned "+p.Kind+" from "+Instant(p.From)+" until "+Instant(p.Until)+Prefixed(" by ", p.By)+Prefixed(": ", p.Note))
 	}
 	for _, kind := range m.Problems {
 		texts = append(texts, "its problem ("+kind+")")
@@ -202,6 +202,6 @@ func (m jobMarks) texts() (texts []string) {
 
 func printMarks(e Env, verb string, marks jobMarks, unless string) {
 	for _, text := range marks.texts() {
-		e.printf("    %s %s\n", verb, plain(text+prefixed(", unless ", unless)))
+		e.Printf("    %s %s\n", verb, Plain(text+Prefixed(", unless ", unless)))
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // addFileDifferences adds the changed lines of the jobs' files to a plan. If several jobs have a file, only the first
 // job gets the lines.
-func addFileDifferences(ctx context.Context, c *command, p *plan, jobs []config.Definition) {
+func addFileDifferences(ctx context.Context, c *Command, p *Plan, jobs []config.Definition) {
 	next := make(map[string]config.Definition, len(jobs))
 	for _, d := range jobs {
 		next[d.Job.Name] = d
@@ -32,13 +32,13 @@ func addFileDifferences(ctx context.Context, c *command, p *plan, jobs []config.
 			if !canShow(name, after) {
 				continue
 			}
-			before, err := c.client.JobFileContent(ctx, job.Name, name)
+			before, err := c.Client.JobFileContent(ctx, job.Name, name)
 			switch {
 			case api.StatusOf(err) == http.StatusForbidden:
-				c.warnf("cannot show the changed lines of files: reading them needs a token with the admin scope")
+				c.Warnf("cannot show the changed lines of files: reading them needs a token with the admin scope")
 				return
 			case err != nil:
-				c.warnf("cannot show the changed lines of %s: %v", plain(name), err)
+				c.Warnf("cannot show the changed lines of %s: %v", Plain(name), err)
 				return
 			case canShow(name, before):
 				k.Lines = fileDifference(before, after)

@@ -40,7 +40,7 @@ func TestPlanHidesTheLinesOfSecretFiles(t *testing.T) {
 	next := directory(map[string]string{"prod.env": "A=hidden03", "was-key": "", "is-key": key("hidden04"), "query.sql": "select 2"})
 	for _, format := range []string{"-format=table", "-format=json"} {
 		got := run(t, env, "plan", "-token=admin", format, next)
-		got.expect(t, exitOK, []string{"files.prod.env", "files.was-key", "files.is-key", "+ select 2"}, nil)
+		got.expect(t, ExitOK, []string{"files.prod.env", "files.was-key", "files.is-key", "+ select 2"}, nil)
 		assert.NotContains(t, got.out, "hidden", "plan with %s", format)
 	}
 }

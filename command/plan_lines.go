@@ -51,7 +51,7 @@ func printLineDifference(e Env, k keyChange) {
 		if *k.Before == *k.After {
 			where = "a masked value"
 		}
-		e.printf("    %s: (changed in %s)\n", plain(k.Key), where)
+		e.Printf("    %s: (changed in %s)\n", Plain(k.Key), where)
 		return
 	}
 	if min(len(before), len(after)) > maxComparedLines {
@@ -62,9 +62,9 @@ func printLineDifference(e Env, k keyChange) {
 }
 
 func printDifference(e Env, key string, lines []string) {
-	e.printf("    %s:\n", plain(key))
+	e.Printf("    %s:\n", Plain(key))
 	for _, line := range lines {
-		e.printf("      %s\n", escapeControls(line))
+		e.Printf("      %s\n", EscapeControls(line))
 	}
 }
 

@@ -40,7 +40,7 @@ func TestPlanShowsChangedLines(t *testing.T) {
 		assert.Equal(t, want, run(t, env, "plan", jobsDir(t, test.jobs)).out, "plan after a change of %s", name)
 	}
 	added := jobsDir(t, `jobs: [{name: new, schedule: manual, command: [sh, -c, "a\nprintf 'b\\n'"]}]`)
-	run(t, env, "plan", added).expect(t, exitOK, []string{`+ new
+	run(t, env, "plan", added).expect(t, ExitOK, []string{`+ new
     command:
       + [sh, -c, "a\n
       + printf 'b\\n'"]

@@ -45,18 +45,18 @@ func printMoves(e Env, moves []jobMove) {
 		return
 	}
 	for _, m := range moves {
-		e.printf("> %s moves from the chain %s to %s\n", plain(m.Name), plain(m.From), plain(m.To))
+		e.Printf("> %s moves from the chain %s to %s\n", Plain(m.Name), Plain(m.From), Plain(m.To))
 		printDropped(e, m.Dropped)
 	}
-	e.printf("\nWhen a job moves to a different chain, its waiting runs are recorded as removed, and their rounds end.\n")
-	e.printf("Let those rounds finish first, or continue each round afterwards with yacron2 chain retry JOB -at TIME,\n")
-	e.printf("or, for an approval step, with yacron2 chain approve JOB -again -at TIME.\n\n")
+	e.Printf("\nWhen a job moves to a different chain, its waiting runs are recorded as removed, and their rounds end.\n")
+	e.Printf("Let those rounds finish first, or continue each round afterwards with yacron2 chain retry JOB -at TIME,\n")
+	e.Printf("or, for an approval step, with yacron2 chain approve JOB -again -at TIME.\n\n")
 }
 
 // printDropped says what work a job loses, if any.
 func printDropped(e Env, w api.Work) {
 	if w != (api.Work{}) {
-		e.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
-			textIf(w.Retries > 0, count(w.Retries, "pending retry attempt")), textIf(w.Rounds > 0, "its work in "+count(w.Rounds, "open round"))))
+		e.Printf("    DROPS %s\n", Join(", ", If(w.Backlog > 0, "a backlog of "+Count(int(w.Backlog), "firing")),
+			If(w.Retries > 0, Count(w.Retries, "pending retry attempt")), If(w.Rounds > 0, "its work in "+Count(w.Rounds, "open round"))))
 	}
 }

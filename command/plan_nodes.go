@@ -42,16 +42,16 @@ func explainHosts(e Env, hosts []health.Host, job *jobspec.Job) {
 
 	withheld := describe.Withheld(hosts, job)
 	for _, w := range withheld {
-		e.warnf("job %q does not run on %s", job.Name, withheldText(w))
+		e.Warnf("job %q does not run on %s", job.Name, WithheldText(w))
 	}
 	unmatched := len(job.Nodes) > 0 && len(confined)+len(trusted) == 0
 	switch {
 	case unmatched && len(withheld) > 0:
-		e.warnf("job %q will not run, because no other node matches %s", job.Name, job.Nodes)
+		e.Warnf("job %q will not run, because no other node matches %s", job.Name, job.Nodes)
 	case unmatched:
-		e.warnf("job %q will not run, because no node matches %s: correct the job's nodes setting, or %s", job.Name, job.Nodes, health.HowToTag)
+		e.Warnf("job %q will not run, because no node matches %s: correct the job's nodes setting, or %s", job.Name, job.Nodes, health.HowToTag)
 	case !perHost && len(confined) > 0 && len(trusted) > 0:
-		e.notef("note: job %q selects confined workers (%s): anyone with root access to those workers can also repeat or stop the job on %s",
-			job.Name, namesText(confined, listedHosts), namesText(trusted, listedHosts))
+		e.Notef("note: job %q selects confined workers (%s): anyone with root access to those workers can also repeat or stop the job on %s",
+			job.Name, Names(confined, ListedHosts), Names(trusted, ListedHosts))
 	}
 }

@@ -19,7 +19,7 @@ func checkNewRenames(current *api.Definitions, next []config.Definition) error {
 		isFormer := func(job api.Definition) bool { return job.Name == d.Job.RenamedFrom }
 		if config.RenameMovesFirings(d.Job) && slices.ContainsFunc(current.Jobs, isFormer) {
 			problem := d.MovedFirings()
-			return failf("%s: job %q: %s", problem.Position(), problem.Job, problem.Message).withHint("%s", problem.Hint)
+			return Failf("%s: job %q: %s", problem.Position(), problem.Job, problem.Message).WithHint("%s", problem.Hint)
 		}
 	}
 	return nil
@@ -27,7 +27,7 @@ func checkNewRenames(current *api.Definitions, next []config.Definition) error {
 
 // addRenames links each removed job to the job that names it in renamedFrom. For the other removed jobs, it suggests
 // that key if exactly one of them is equal to exactly one added job.
-func (p *plan) addRenames(current *api.Definitions, next []config.Definition) {
+func (p *Plan) addRenames(current *api.Definitions, next []config.Definition) {
 	added := make(map[string][]*jobChange) // by jobSignature
 	for _, d := range next {
 		change, former := p.changeOf(d.Job.Name), p.changeOf(d.Job.RenamedFrom)
@@ -70,7 +70,7 @@ func jobSignature(values []api.DefinedValue) string {
 // printRename says what a renamed job keeps, or suggests renamedFrom.
 func printRename(e Env, j jobChange) {
 	if j.RenamedTo != "" {
-		e.printf("    is renamed to %s, which\n    KEEPS its runs, their output and its pending work\n", plain(j.RenamedTo))
+		e.Printf("    is renamed to %s, which\n    KEEPS its runs, their output and its pending work\n", Plain(j.RenamedTo))
 		printMarks(e, "KEEPS", j.Keeps, "")
 	}
 	if j.Resembles == "" {
@@ -80,5 +80,5 @@ func printRename(e Env, j jobChange) {
 	if j.inHCL {
 		key = fmt.Sprintf("renamed_from = %q", j.Resembles)
 	}
-	e.printf("    If this job replaces %s, add %s to keep its runs, pending work, pauses and silences.\n", plain(j.Resembles), key)
+	e.Printf("    If this job replaces %s, add %s to keep its runs, pending work, pauses and silences.\n", Plain(j.Resembles), key)
 }

@@ -12,7 +12,7 @@ var firingKeys = []string{"schedule", "except", "workingDay", "timezone", "utc",
 
 // warnOfEndedSchedules names the jobs whose new or changed schedule has no firing after now. validate only notes a
 // one-time job in the past, because it cannot tell a finished job from a mistyped date.
-func warnOfEndedSchedules(e Env, p plan, jobs []config.Definition, now time.Time) {
+func warnOfEndedSchedules(e Env, p Plan, jobs []config.Definition, now time.Time) {
 	rescheduled := make(map[string]bool)
 	for _, j := range p.Jobs {
 		rescheduled[j.Name] = slices.ContainsFunc(j.Keys, func(k keyChange) bool { return slices.Contains(firingKeys, k.Key) })
@@ -21,7 +21,7 @@ func warnOfEndedSchedules(e Env, p plan, jobs []config.Definition, now time.Time
 		j := d.Job
 		hasOwnSchedule := j.Enabled && len(j.After) == 0
 		if hasOwnSchedule && rescheduled[j.Name] && j.Schedule.NeverFires(now, j.Location) {
-			e.warnf("job %q has no future firing: check the date in its schedule %q, which uses the time zone %s", j.Name, j.ScheduleText, j.Location)
+			e.Warnf("job %q has no future firing: check the date in its schedule %q, which uses the time zone %s", j.Name, j.ScheduleText, j.Location)
 		}
 	}
 }

@@ -22,9 +22,9 @@ type periodOptions struct {
 }
 
 // periodFlags adds the options. kind is api.PlannedPause or api.PlannedSilence.
-func periodFlags(flags flagSet, kind string, longest time.Duration) *periodOptions {
+func periodFlags(flags FlagSet, kind string, longest time.Duration) *periodOptions {
 	o := &periodOptions{longest: longest}
-	flags.lifetime(&o.length, longest, "for",
+	flags.Lifetime(&o.length, longest, "for",
 		"`DURATION` of the "+kind+", such as 45m, 8h or 7d, an hour by default, "+timetext.FormatDuration(longest)+" at most.")
 	o.from = momentFlag(flags, "from", "Begin the "+kind+" at this `TIME`, such as 2026-03-28T22:00:00Z, up to 90 days ahead. A time without a zone is in UTC, and 22:00 means the next such time.")
 	o.until = momentFlag(flags, "until", "End the "+kind+" at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for. 09:00 means the next such time in UTC after the start.")
@@ -32,7 +32,7 @@ func periodFlags(flags flagSet, kind string, longest time.Duration) *periodOptio
 }
 
 // withdrawFlag adds -from to a command that ends a pause or a silence.
-func withdrawFlag(flags flagSet, kind string) *moment {
+func withdrawFlag(flags FlagSet, kind string) *moment {
 	return momentFlag(flags, "from", "Withdraw the planned "+kind+" that begins at this `TIME`. Without this option, later periods are not affected.")
 }
 
@@ -45,17 +45,17 @@ func (o *periodOptions) resolve(now time.Time) (from time.Time, length time.Dura
 	case !o.until.isGiven:
 		return from, cmp.Or(o.length, time.Hour), nil
 	case o.length != 0:
-		return from, 0, usagef("-for and -until are mutually exclusive")
+		return from, 0, Usagef("-for and -until are mutually exclusive")
 	}
 	until := o.until.resolve(from)
 	if length = until.Sub(from); length >= time.Second && length <= o.longest {
 		return from, length, nil
 	}
-	days := count(int(o.longest/(24*time.Hour)), "day")
+	days := Count(int(o.longest/(24*time.Hour)), "day")
 	if o.isPlanned() {
-		return from, 0, usagef("-until=%s: must be within the %s after -from", until.Format(time.RFC3339), days)
+		return from, 0, Usagef("-until=%s: must be within the %s after -from", until.Format(time.RFC3339), days)
 	}
-	return from, 0, usagef("-until=%s: must be within the next %s", until.Format(time.RFC3339), days)
+	return from, 0, Usagef("-until=%s: must be within the next %s", until.Format(time.RFC3339), days)
 }
 
 // end returns the fields seconds and until of a request, for a result of resolve. With -until, a length would end the
@@ -68,18 +68,18 @@ func (o *periodOptions) end(from time.Time, length time.Duration) (seconds *floa
 }
 
 // planPeriod plans a period, and says when it applies and how to withdraw it.
-func planPeriod(ctx context.Context, c *command, period api.PlannedPeriod) error {
-	result, err := c.client.PlanPeriod(ctx, period)
+func planPeriod(ctx context.Context, c *Command, period api.PlannedPeriod) error {
+	result, err := c.Client.PlanPeriod(ctx, period)
 	if err != nil {
 		return explainPlanningError(ctx, c, err, &period)
 	}
-	err = c.show(result, nil, func() {
+	err = c.Show(result, nil, func() {
 		p := cmp.Or(result.Period, &period)
-		c.printf("Planned a %s from %s until %s.\n", plain(periodSubject(p)), instantText(p.From), instantText(p.Until))
+		c.Printf("Planned a %s from %s until %s.\n", Plain(PeriodSubject(p)), Instant(p.From), Instant(p.Until))
 		if local := localPeriodText(p, c.Now().Location()); local != "" {
-			c.printf("In your time zone: %s.\n", local)
+			c.Printf("In your time zone: %s.\n", local)
 		}
-		c.printf("To withdraw it: %s\n", plain(withdrawLine(p)))
+		c.Printf("To withdraw it: %s\n", Plain(WithdrawLine(p)))
 	})
 	return cmp.Or(err, checkPlanning(ctx, c, &period, result))
 }
@@ -90,46 +90,46 @@ func localPeriodText(p *api.PlannedPeriod, zone *time.Location) string {
 	from, until := p.From.In(zone), p.Until.In(zone)
 	_, fromOffset := from.Zone()
 	_, untilOffset := until.Zone()
-	return textIf(fromOffset != 0 || untilOffset != 0, "from "+from.Format(layout)+" until "+until.Format(layout))
+	return If(fromOffset != 0 || untilOffset != 0, "from "+from.Format(layout)+" until "+until.Format(layout))
 }
 
 // explainPlanningError explains an unknown job or node, and invalid options.
-func explainPlanningError(ctx context.Context, c *command, err error, period *api.PlannedPeriod) error {
+func explainPlanningError(ctx context.Context, c *Command, err error, period *api.PlannedPeriod) error {
 	refusal, ok := errors.AsType[*api.Error](err)
 	if !ok || refusal.StatusCode != http.StatusNotFound {
-		return queryError(err)
+		return QueryError(err)
 	}
 	if period.Job != "" {
-		return c.unknownJob(ctx)
+		return c.UnknownJob(ctx)
 	}
-	return failf("%s", refusal.Message())
+	return Failf("%s", refusal.Message())
 }
 
 // withdrawPeriod withdraws a planned period. If there is no such period, the error suggests the existing ones.
-func withdrawPeriod(ctx context.Context, c *command, period api.PlannedPeriod) error {
-	result, err := c.client.WithdrawPeriod(ctx, period)
+func withdrawPeriod(ctx context.Context, c *Command, period api.PlannedPeriod) error {
+	result, err := c.Client.WithdrawPeriod(ctx, period)
 	if err == nil {
-		c.printf("Withdrew the %s from %s.\n", plain(periodSubject(&period)), instantText(period.From))
+		c.Printf("Withdrew the %s from %s.\n", Plain(PeriodSubject(&period)), Instant(period.From))
 		return checkPlanning(ctx, c, &period, result)
 	}
 	if api.StatusOf(err) != http.StatusNotFound {
-		return queryError(err)
+		return QueryError(err)
 	}
-	periods, err := c.client.PlannedPeriods(ctx)
+	periods, err := c.Client.PlannedPeriods(ctx)
 	if err != nil {
 		return err
 	}
-	f := failf("no %s is planned from %s", periodSubject(&period), instantText(period.From))
+	f := Failf("no %s is planned from %s", PeriodSubject(&period), Instant(period.From))
 	periods = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Kind != period.Kind })
-	for _, p := range periods[:min(len(periods), listedItems)] {
-		f = f.withHint("to withdraw a different %s: %s", p.Kind, withdrawLine(&p))
+	for _, p := range periods[:min(len(periods), ListedItems)] {
+		f = f.WithHint("to withdraw a different %s: %s", p.Kind, WithdrawLine(&p))
 	}
 	return f
 }
 
 // checkPlanning prints the warnings about the change of a period. For a pause, it returns the result of checkReach.
-func checkPlanning(ctx context.Context, c *command, period *api.PlannedPeriod, result api.PlannedResult) error {
-	printWarning(c.Env, result.Warning)
+func checkPlanning(ctx context.Context, c *Command, period *api.PlannedPeriod, result api.PlannedResult) error {
+	PrintWarning(c.Env, result.Warning)
 	warnUnreached(c.Env, result.Unreached)
 	if period.Kind != api.PlannedPause {
 		return nil
@@ -138,10 +138,10 @@ func checkPlanning(ctx context.Context, c *command, period *api.PlannedPeriod, r
 }
 
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
-func noteLaterPeriods(ctx context.Context, c *command, ended api.PlannedPeriod) {
-	for _, p := range laterPeriods(ctx, c) {
+func noteLaterPeriods(ctx context.Context, c *Command, ended api.PlannedPeriod) {
+	for _, p := range LaterPeriods(ctx, c) {
 		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Labels == ended.Labels && p.Node == ended.Node {
-			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
+			c.Hintf("the %s from %s is still planned: %s withdraws it", p.Kind, Instant(p.From), WithdrawLine(&p))
 		}
 	}
 }

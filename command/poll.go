@@ -30,8 +30,8 @@ type pollNamer struct {
 	jobs   map[string][]api.Job // by name; several hosts can have a job with the same name
 }
 
-func newPollNamer(c *command) pollNamer {
-	return pollNamer{client: c.client.AllNodes(), jobs: make(map[string][]api.Job)}
+func newPollNamer(c *Command) pollNamer {
+	return pollNamer{client: c.Client.AllNodes(), jobs: make(map[string][]api.Job)}
 }
 
 // trigger returns the trigger to show for an attempt of a job on a node.
@@ -56,7 +56,7 @@ func (n pollNamer) renameRuns(ctx context.Context, job string, runs []api.Run) {
 func (n pollNamer) renameRecords(ctx context.Context, records []api.RunRecord) {
 	polled := make(map[string]bool) // A removed job has no definition, but the list may have its earlier polls.
 	for _, r := range records {
-		polled[r.Job] = polled[r.Job] || isPoll(r.Run)
+		polled[r.Job] = polled[r.Job] || IsPoll(r.Run)
 	}
 	for _, r := range records {
 		if r.Run != nil {

@@ -14,7 +14,7 @@ import (
 func ProcessEnv() Env {
 	return Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
-		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal[io.Writer],
+		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: PackageSocket, Terminal: IsTerminal[io.Writer],
 		Account: agent.OwnPaths(), Width: terminalWidth,
 	}
 }

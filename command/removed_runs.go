@@ -10,15 +10,15 @@ import (
 
 // This file shows the runs that continue after their jobs were removed.
 
-// printRemovedRuns prints up to limit runs, each with the command that ends it.
-func printRemovedRuns(e Env, runs []api.RemovedRun, limit int) {
+// PrintRemovedRuns prints up to limit runs, each with the command that ends it.
+func PrintRemovedRuns(e Env, runs []api.RemovedRun, limit int) {
 	rows := lists.Map(runs[:min(len(runs), limit)], func(r api.RemovedRun) []string {
 		return []string{r.Job, removedRunText(r, e.Now()), shell.Command("cancel", r.Job, "-node", r.Node)}
 	})
 	if left := len(runs) - len(rows); left > 0 {
-		rows = append(rows, []string{count(left, "more run"), "yacron2 jobs shows all runs", ""})
+		rows = append(rows, []string{Count(left, "more run"), "yacron2 jobs shows all runs", ""})
 	}
-	e.printSection([]string{"REMOVED JOB", "STATE", "TO END IT"}, rows)
+	e.PrintSection([]string{"REMOVED JOB", "STATE", "TO END IT"}, rows)
 }
 
 func removedRunText(r api.RemovedRun, now time.Time) string {
@@ -26,5 +26,5 @@ func removedRunText(r api.RemovedRun, now time.Time) string {
 	if r.Unreachable {
 		state = "may be running on " + r.Node + ", which does not answer"
 	}
-	return state + "; started " + ago(r.StartedAt.Time, now)
+	return state + "; started " + Ago(r.StartedAt.Time, now)
 }

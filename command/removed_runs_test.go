@@ -15,16 +15,16 @@ func TestRunOfARenamedJobStaysVisible(t *testing.T) {
 	const after = "jobs: [{name: new, schedule: manual, command: sleep 600}]"
 	dir := jobsDir(t, before+apiWithTokens)
 	w := workshop{t, dir, agentIn(t, dir)}
-	w.run("job run old").requireCode(t, exitOK)
+	w.run("job run old").requireCode(t, ExitOK)
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(after+apiWithTokens), 0o600))
-	w.run("plan "+dir).expect(t, exitOK, []string{"- old", "- idle"}, []string{"these jobs are running: old\n"})
+	w.run("plan "+dir).expect(t, ExitOK, []string{"- old", "- idle"}, []string{"these jobs are running: old\n"})
 
-	w.run("reload").requireCode(t, exitOK)
-	w.run("status").expect(t, exitOK, []string{"All is well.", "REMOVED JOB", "still running on"}, nil)
+	w.run("reload").requireCode(t, ExitOK)
+	w.run("status").expect(t, ExitOK, []string{"All is well.", "REMOVED JOB", "still running on"}, nil)
 	assert.NotContains(t, w.run("job list -match new").out, "REMOVED JOB", "the list of a different job")
 	advice := w.await("job list", `old +still running on .* yacron2 (.*)`)[1]
 
-	w.run(advice).requireCode(t, exitOK)
+	w.run(advice).requireCode(t, ExitOK)
 	assert.NotContains(t, w.run("status").out, "REMOVED JOB", "the status after the run has ended")
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// nearest returns the candidate with the smallest edit distance to word, or "" if that is more
+// Nearest returns the candidate with the smallest edit distance to word, or "" if that is more
 // than a third of the word's length (and more than 2).
-func nearest(word string, candidates []string) string {
+func Nearest(word string, candidates []string) string {
 	best, least := "", max(2, len(word)/3)+1
 	for _, candidate := range candidates {
 		if d := levenshtein.Distance(word, candidate, nil); d < least {
@@ -21,16 +21,16 @@ func nearest(word string, candidates []string) string {
 	return best
 }
 
-// didYouMean returns a suggestion for the closest candidate, or "".
-func didYouMean(word string, candidates []string) string {
-	if near := nearest(word, candidates); near != "" {
-		return suggestion(near)
+// DidYouMean returns a suggestion for the closest candidate, or "".
+func DidYouMean(word string, candidates []string) string {
+	if near := Nearest(word, candidates); near != "" {
+		return Suggestion(near)
 	}
 	return ""
 }
 
-// suggestion formats alternatives for the end of an error message. It returns "" if there are none.
-func suggestion(alternatives ...string) string {
+// Suggestion formats alternatives for the end of an error message. It returns "" if there are none.
+func Suggestion(alternatives ...string) string {
 	if len(alternatives) == 0 {
 		return ""
 	}

@@ -15,22 +15,23 @@ import (
 
 // repairing holds the options and the plan of one repair. repair_run.go carries out the plan.
 type repairing struct {
-	*command
+	*Command
 	query                        api.RepairQuery
 	dismiss, dryRun, autoApprove bool
 	note                         string
 
-	repairReport
+	RepairReport
 }
 
-// repairReport is the output of -format=json.
-type repairReport struct {
+// RepairReport is the output of -format=json.
+type RepairReport struct {
 	Plan    api.RepairPlan `json:"plan"`
-	Results []repairResult `json:"results,omitempty"`
+	Results []RepairResult `json:"results,omitempty"`
 }
 
-func repairCommand(c *command) action {
-	c.describe("Run again what has failed or was missed", selectionUsage, `
+// RepairCommand defines "yacron2 repair".
+func RepairCommand(c *Command) Action {
+	c.Describe("Run again what has failed or was missed", SelectionUsage, `
 Finds the firings and rounds that have failed or were missed, shows a plan, and
 asks before it runs them. Without -from, it covers the problems that status
 shows. Each firing gets its own date and values. Work that has succeeded is never
@@ -48,67 +49,67 @@ Exit codes:
        or lacks records; or the plan was not confirmed
   2    invalid usage
   130  interrupted; the runs that have started continue`)
-	r := &repairing{command: c}
-	c.addSelection()
-	from := pastBound(c, "from", "Repair the firings from this `TIME` or date on. 3d means three days ago."+dateHelp)
+	r := &repairing{Command: c}
+	c.AddSelection()
+	from := pastBound(c, "from", "Repair the firings from this `TIME` or date on. 3d means three days ago."+DateHelp)
 	to := pastBound(c, "to", "The `TIME` or date of the last firing to repair. Now by default.")
-	c.flags.StringVar(&r.query.Node, "node", "", "Repair only the EveryNode and Local jobs of this `NODE`.")
-	c.flags.BoolVar(&r.query.Lost, "lost", false, "Also repeat work that may have been done, such as lost runs. Check that first.")
-	c.flags.BoolVar(&r.query.Paused, "paused", false, "Also run the firings that a pause has skipped. Without -from, that is each job's last pause.")
-	c.flags.BoolVar(&r.query.Latest, "latest", false, "Run only the newest firing of each job, and dismiss the earlier ones once it has succeeded.")
-	c.flags.BoolVar(&r.dismiss, "dismiss", false, "Record that nobody will repair the failures, instead of running anything.")
-	c.flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss or -latest.")
-	c.flags.BoolVar(&r.dryRun, "dry-run", false, "Only show the plan.")
-	c.flags.autoApprove(&r.autoApprove, "Do not ask for confirmation.")
-	c.formatFlag()
+	c.Flags.StringVar(&r.query.Node, "node", "", "Repair only the EveryNode and Local jobs of this `NODE`.")
+	c.Flags.BoolVar(&r.query.Lost, "lost", false, "Also repeat work that may have been done, such as lost runs. Check that first.")
+	c.Flags.BoolVar(&r.query.Paused, "paused", false, "Also run the firings that a pause has skipped. Without -from, that is each job's last pause.")
+	c.Flags.BoolVar(&r.query.Latest, "latest", false, "Run only the newest firing of each job, and dismiss the earlier ones once it has succeeded.")
+	c.Flags.BoolVar(&r.dismiss, "dismiss", false, "Record that nobody will repair the failures, instead of running anything.")
+	c.Flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss or -latest.")
+	c.Flags.BoolVar(&r.dryRun, "dry-run", false, "Only show the plan.")
+	c.Flags.AutoApprove(&r.autoApprove, "Do not ask for confirmation.")
+	c.FormatFlag()
 	return func(ctx context.Context) error {
 		switch {
 		case from.IsZero() && !to.IsZero():
-			return usagef("-to needs -from")
+			return Usagef("-to needs -from")
 		case !to.IsZero() && to.Last(time.UTC).Before(from.First(time.UTC)):
-			return usagef("-from is after -to")
+			return Usagef("-from is after -to")
 		case r.dismiss && r.query.Latest:
-			return usagef("-latest cannot be combined with -dismiss")
+			return Usagef("-latest cannot be combined with -dismiss")
 		case r.note != "" && !r.dismiss && !r.query.Latest:
-			return usagef("-note needs -dismiss or -latest")
+			return Usagef("-note needs -dismiss or -latest")
 		case r.note == "" && r.dismiss && !r.dryRun:
-			return usagef("-dismiss needs a -note that says why")
+			return Usagef("-dismiss needs a -note that says why")
 		}
-		r.query.Selection, r.query.From, r.query.To = c.apiSelection(), from.String(), to.String()
+		r.query.Selection, r.query.From, r.query.To = c.APISelection(), from.String(), to.String()
 		return r.execute(ctx)
 	}
 }
 
 // pastBound adds an option for a bound that also accepts the forms of timetext.ParseTime, such as 3d.
-func pastBound(c *command, name, usage string) *timetext.Bound {
+func pastBound(c *Command, name, usage string) *timetext.Bound {
 	b := new(timetext.Bound)
-	c.flags.Func(name, usage, func(value string) (err error) {
+	c.Flags.Func(name, usage, func(value string) (err error) {
 		b.Time, err = timetext.ParseTime(value, c.Now().UTC())
-		b.IsDate = isDate(value)
+		b.IsDate = IsDate(value)
 		return err
 	})
 	return b
 }
 
 func (r *repairing) execute(ctx context.Context) (err error) {
-	if !r.selection.IsAll() {
-		if err := r.checkSelection(ctx, nil, nil); err != nil {
+	if !r.Selection.IsAll() {
+		if err := r.CheckSelection(ctx, nil, nil); err != nil {
 			return err
 		}
 	}
-	if r.Plan, err = r.client.RepairPlan(ctx, r.query); err != nil {
-		return ifNotFound(err, r.explain(err).withHint("yacron2 members lists the nodes"))
+	if r.Plan, err = r.Client.RepairPlan(ctx, r.query); err != nil {
+		return IfNotFound(err, r.Explain(err).WithHint("yacron2 members lists the nodes"))
 	}
 	stdout := r.Stdout
-	if r.format == formatJSON { // The plan and the progress are for the person who answers the question.
+	if r.Format == FormatJSON { // The plan and the progress are for the person who answers the question.
 		r.Stdout = r.Stderr
 	}
 	r.printPlan()
 	if !r.dryRun {
 		err = r.carryOut(ctx)
 	}
-	if r.Stdout = stdout; r.format == formatJSON {
-		return errors.Join(r.json(r.repairReport, "  "), err)
+	if r.Stdout = stdout; r.Format == FormatJSON {
+		return errors.Join(r.JSON(r.RepairReport, "  "), err)
 	}
 	return err
 }
@@ -130,7 +131,7 @@ func (r *repairing) printPlan() {
 		} else if r.dismiss {
 			action = "not dismissed: " + w.Reason
 		}
-		rows[i] = []string{w.Job + prefixed(" on ", w.Host), fmt.Sprint(w.Count, textIf(w.More, "+")), instantText(w.First), action}
+		rows[i] = []string{w.Job + Prefixed(" on ", w.Host), fmt.Sprint(w.Count, If(w.More, "+")), Instant(w.First), action}
 	}
 	none := "Nothing is left to repair in that period."
 	switch {
@@ -139,15 +140,15 @@ func (r *repairing) printPlan() {
 	case r.Plan.Dismissed:
 		none = "Nothing is left to repair in that period, apart from what was dismissed."
 	}
-	r.printTable([]string{"JOB", "FIRINGS", "FIRST", "ACTION"}, rows, none)
+	r.PrintTable([]string{"JOB", "FIRINGS", "FIRST", "ACTION"}, rows, none)
 	for _, gap := range r.Plan.Gaps {
-		r.warnf("failures from %s to %s may be missing: %s", instantText(gap.From), instantText(gap.To), gap.Reason)
+		r.Warnf("failures from %s to %s may be missing: %s", Instant(gap.From), Instant(gap.To), gap.Reason)
 	}
 	for _, note := range r.Plan.Notes {
-		r.warnf("%s", note)
+		r.Warnf("%s", note)
 	}
 	if !r.dismiss && !r.query.Latest && r.Plan.RunsJobRepeatedly() {
-		r.hintf("if a job needs only its newest firing, -latest runs that one and dismisses the others")
+		r.Hintf("if a job needs only its newest firing, -latest runs that one and dismisses the others")
 	}
 }
 
@@ -165,9 +166,9 @@ func (r *repairing) carryOut(ctx context.Context) error {
 	}
 	var err error
 	if planned > 0 {
-		question := verb + " " + textIf(hasMore && r.dismiss, "more than ") + count(planned, "firing") + "?"
-		if !r.autoApprove && !r.isApproved(question, strings.ToLower(verb)) {
-			return failf("nothing was changed")
+		question := verb + " " + If(hasMore && r.dismiss, "more than ") + Count(planned, "firing") + "?"
+		if !r.autoApprove && !r.IsApproved(question, strings.ToLower(verb)) {
+			return Failf("nothing was changed")
 		}
 		err = act(ctx)
 	}
@@ -175,16 +176,16 @@ func (r *repairing) carryOut(ctx context.Context) error {
 		err = cmp.Or(r.dismissEarlier(ctx), err)
 	}
 	if hasMore && !r.dismiss && err == nil {
-		err = failf("the plan did not have room for all firings").withHint("the same command repairs the next ones")
+		err = Failf("the plan did not have room for all firings").WithHint("the same command repairs the next ones")
 	}
 	if left := r.needsAttention(); err == nil && (left > 0 || len(r.Plan.Gaps) > 0) {
 		if left > 0 {
-			r.printf("Left undone: %s. The plan says why.\n", count(left, "firing"))
+			r.Printf("Left undone: %s. The plan says why.\n", Count(left, "firing"))
 		}
-		return exitCode(exitFailed)
+		return ExitCode(ExitFailed)
 	}
 	if err == nil && planned == 0 && len(r.Plan.Work) > 0 {
-		r.printf("Nothing was changed. The plan says why.\n")
+		r.Printf("Nothing was changed. The plan says why.\n")
 	}
 	return err
 }
@@ -203,7 +204,7 @@ func (r *repairing) needsAttention() (firings int) {
 // dismissEarlier implements the second half of -latest, for the jobs whose newest firing has been repaired.
 func (r *repairing) dismissEarlier(ctx context.Context) error {
 	isRepaired := func(d api.Dismissal) bool {
-		return slices.ContainsFunc(r.Results, func(f repairResult) bool { return f.Job == d.Job && f.Host == d.Host && f.Result == resultRepaired })
+		return slices.ContainsFunc(r.Results, func(f RepairResult) bool { return f.Job == d.Job && f.Host == d.Host && f.Result == resultRepaired })
 	}
 	dismissals := slices.DeleteFunc(slices.Clone(r.Plan.Dismissals), func(d api.Dismissal) bool { return !isRepaired(d) })
 	return r.storeDismissals(ctx, dismissals, cmp.Or(r.note, "a later firing was repaired with -latest"), "earlier firings")
@@ -215,19 +216,19 @@ func (r *repairing) dismissAll(ctx context.Context) error {
 
 // storeDismissals stores some dismissals of the plan, and continues after a refusal. what says what they cover.
 func (r *repairing) storeDismissals(ctx context.Context, dismissals []api.Dismissal, note, what string) error {
-	code := exitOK
+	code := ExitOK
 	for _, d := range dismissals {
-		d.Note, r.job = note, d.Job
-		result := repairResult{Job: d.Job, Host: d.Host, Firing: d.Last, Result: resultDismissed}
-		if err := r.client.Dismiss(ctx, d); err != nil {
-			code, result.Result, result.Reason = r.report(err), resultLeft, r.explain(err).text
+		d.Note, r.Job = note, d.Job
+		result := RepairResult{Job: d.Job, Host: d.Host, Firing: d.Last, Result: resultDismissed}
+		if err := r.Client.Dismiss(ctx, d); err != nil {
+			code, result.Result, result.Reason = r.Report(err), resultLeft, r.Explain(err).Text
 		} else {
-			r.printf("Dismissed the %s of %s.\n", what, plain(d.Job+prefixed(" on ", d.Host)))
+			r.Printf("Dismissed the %s of %s.\n", what, Plain(d.Job+Prefixed(" on ", d.Host)))
 		}
 		r.Results = append(r.Results, result)
 	}
-	if code != exitOK {
-		return exitCode(code)
+	if code != ExitOK {
+		return ExitCode(code)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ const (
 	turnPatience = time.Hour
 )
 
-// The values of repairResult.Result.
+// The values of RepairResult.Result.
 const (
 	resultRepaired  = "repaired"
 	resultDismissed = "dismissed"
@@ -36,8 +36,8 @@ const (
 	resultNotBegun  = "not-tried"
 )
 
-// repairResult says what has become of one planned firing, or of one dismissal.
-type repairResult struct {
+// RepairResult says what has become of one planned firing, or of one dismissal.
+type RepairResult struct {
 	Job    string      `json:"job"`
 	Host   string      `json:"host,omitempty"`
 	Firing api.Instant `json:"firing"`
@@ -64,29 +64,29 @@ func (w lockedWriter) Write(data []byte) (int, error) {
 func (r *repairing) repairAll(ctx context.Context) error {
 	for _, w := range r.Plan.Work {
 		for _, f := range w.Firings {
-			r.Results = append(r.Results, repairResult{Job: w.Job, Host: w.Host, Firing: f.Firing, Result: resultNotBegun, runIDs: f.RunIDs})
+			r.Results = append(r.Results, RepairResult{Job: w.Job, Host: w.Host, Firing: f.Firing, Result: resultNotBegun, runIDs: f.RunIDs})
 		}
 	}
-	queues := lists.Group(r.Results, func(f repairResult) [2]string { return [2]string{f.Job, f.Host} })
+	queues := lists.Group(r.Results, func(f RepairResult) [2]string { return [2]string{f.Job, f.Host} })
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 
-	shared, output := *r.command, new(sync.Mutex)
+	shared, output := *r.Command, new(sync.Mutex)
 	shared.Stdout, shared.Stderr = lockedWriter{output, r.Stdout}, lockedWriter{output, r.Stderr}
 	var progress sync.Mutex
 	var workers sync.WaitGroup
 	ended, turns := 0, make(chan struct{}, repairedAtOnce)
 	for _, queue := range queues {
-		slices.SortStableFunc(queue, func(a, b repairResult) int { return a.Firing.Compare(b.Firing.Time) })
+		slices.SortStableFunc(queue, func(a, b RepairResult) int { return a.Firing.Compare(b.Firing.Time) })
 		turns <- struct{}{}
 		workers.Go(func() {
 			defer func() { <-turns }()
 			for i := 0; i < len(queue) && ctx.Err() == nil; i++ {
 				f := &queue[i]
-				(&firingRepair{jobRun: &jobRun{command: new(shared)}, query: r.query, repairResult: f}).run(ctx)
+				(&firingRepair{jobRun: &jobRun{Command: new(shared)}, query: r.query, RepairResult: f}).run(ctx)
 				progress.Lock()
 				ended++
-				shared.printf("[%d/%d] %s  %s  %s\n", ended, len(r.Results), plain(f.name()), instantText(f.Firing), plain(f.Result+prefixed(": ", f.Reason)))
+				shared.Printf("[%d/%d] %s  %s  %s\n", ended, len(r.Results), Plain(f.name()), Instant(f.Firing), Plain(f.Result+Prefixed(": ", f.Reason)))
 				progress.Unlock()
 				if f.Result != resultRepaired && !f.goesOnTo {
 					return
@@ -97,36 +97,36 @@ func (r *repairing) repairAll(ctx context.Context) error {
 	workers.Wait()
 	r.Results = slices.Concat(queues...)
 	if isComplete := r.printSummary(queues); ctx.Err() != nil {
-		return exitCode(exitInterrupted)
+		return ExitCode(ExitInterrupted)
 	} else if !isComplete {
-		return exitCode(exitFailed)
+		return ExitCode(ExitFailed)
 	}
 	return nil
 }
 
-func (f *repairResult) name() string { return f.Job + prefixed(" on ", f.Host) }
+func (f *RepairResult) name() string { return f.Job + Prefixed(" on ", f.Host) }
 
 // printSummary says what is repaired and what is left, and reports whether nothing is left.
-func (r *repairing) printSummary(queues [][]repairResult) bool {
+func (r *repairing) printSummary(queues [][]RepairResult) bool {
 	var rows [][]string
 	repaired := 0
 	for _, queue := range queues {
-		left := slices.DeleteFunc(slices.Clone(queue), func(f repairResult) bool { return f.Result == resultRepaired })
+		left := slices.DeleteFunc(slices.Clone(queue), func(f RepairResult) bool { return f.Result == resultRepaired })
 		repaired += len(queue) - len(left)
 		if len(left) > 0 {
 			first := left[0]
-			rows = append(rows, []string{first.name(), count(len(left), "firing"), instantText(first.Firing), first.Result + prefixed(": ", first.Reason)})
+			rows = append(rows, []string{first.name(), Count(len(left), "firing"), Instant(first.Firing), first.Result + Prefixed(": ", first.Reason)})
 		}
 	}
-	r.printf("Repaired %d of %s.\n", repaired, count(len(r.Results), "firing"))
-	r.printSection([]string{"JOB", "LEFT", "FIRST", "RESULT"}, rows)
+	r.Printf("Repaired %d of %s.\n", repaired, Count(len(r.Results), "firing"))
+	r.PrintSection([]string{"JOB", "LEFT", "FIRST", "RESULT"}, rows)
 	return len(rows) == 0
 }
 
 // firingRepair repairs one firing.
 type firingRepair struct {
 	*jobRun
-	*repairResult
+	*RepairResult
 	query api.RepairQuery
 
 	started   []string  // the steps that this command has started
@@ -141,28 +141,28 @@ type firingRepair struct {
 func (f *firingRepair) run(ctx context.Context) {
 	f.query.Selection, f.query.Node, f.query.Latest = api.Selection{Jobs: []string{f.Job}}, f.Host, false
 	f.query.From = f.Firing.UTC().Format(time.RFC3339)
-	f.query.To, f.command.job, f.deadline = f.query.From, f.Job, f.Now().Add(repairPatience)
-	var pause retryPause
+	f.query.To, f.Command.Job, f.deadline = f.query.From, f.Job, f.Now().Add(repairPatience)
+	var pause RetryPause
 	for f.Result == resultNotBegun {
 		starts := len(f.started)
 		switch err := f.advance(ctx); {
 		case ctx.Err() != nil && f.Result == resultNotBegun:
-			f.Result, f.Reason = resultLeft, "interrupted"+textIf(len(f.started) > 0, "; the run continues")
+			f.Result, f.Reason = resultLeft, "interrupted"+If(len(f.started) > 0, "; the run continues")
 		case f.Result != resultNotBegun, len(f.started) > starts && err == nil:
 		case api.StatusOf(err) == http.StatusNotFound:
 			f.Result, f.Reason = resultLeft, "the agent no longer has the job, or was downgraded"
-		case err != nil && !mayRecover(err) && api.CodeOf(err) != api.CodeChanged:
-			f.Result, f.Reason = resultLeft, f.explain(err).text
+		case err != nil && !MayRecover(err) && api.CodeOf(err) != api.CodeChanged:
+			f.Result, f.Reason = resultLeft, f.Explain(err).Text
 		case f.Now().After(f.deadline):
 			f.Result, f.Reason = resultLeft, f.obstacle
 		default:
 			if api.CodeOf(err) == api.CodeChanged {
 				f.obstacle = "the agent cannot rule out yet that someone has just started this firing"
 			} else if err != nil {
-				f.obstacle = f.explain(err).text
+				f.obstacle = f.Explain(err).Text
 			}
 			f.announceWait()
-			_ = pause.sleep(ctx) // The next round notices an interruption.
+			_ = pause.Sleep(ctx) // The next round notices an interruption.
 		}
 	}
 }
@@ -174,13 +174,13 @@ func (f *firingRepair) announceWait() {
 	}
 	if f.waitedAt = cmp.Or(f.waitedAt, f.Now()); f.Now().Sub(f.waitedAt) > 3*time.Second {
 		f.announced = f.obstacle
-		f.hintf("%s waits: %s", f.name(), f.obstacle)
+		f.Hintf("%s waits: %s", f.name(), f.obstacle)
 	}
 }
 
 // advance asks what the firing needs now, and either sets the result, starts the firing, or leaves it for the next call.
 func (f *firingRepair) advance(ctx context.Context) error {
-	plan, err := f.client.RepairPlan(ctx, f.query)
+	plan, err := f.Client.RepairPlan(ctx, f.query)
 	if err != nil {
 		return err
 	}
@@ -191,7 +191,7 @@ func (f *firingRepair) advance(ctx context.Context) error {
 		f.Result, f.Reason, f.goesOnTo = resultLeft, "it was dismissed meanwhile", true
 		return nil
 	default:
-		f.Result, f.Reason = resultRepaired, textIf(len(f.started) == 0, "it has succeeded meanwhile")
+		f.Result, f.Reason = resultRepaired, If(len(f.started) == 0, "it has succeeded meanwhile")
 		return nil
 	}
 
@@ -203,7 +203,7 @@ func (f *firingRepair) advance(ctx context.Context) error {
 	case w.State != api.RepairReady:
 		f.Result, f.Reason, f.goesOnTo = resultLeft, w.Reason, w.State == api.RepairApproval
 		if f.lastRun != nil && f.lastRun.Outcome != api.OutcomeSuccess {
-			f.Result, f.Reason = resultFailedNow, causeText(f.lastRun)
+			f.Result, f.Reason = resultFailedNow, CauseText(f.lastRun)
 		}
 	case slices.ContainsFunc(w.Firings[0].RunIDs, func(id string) bool { return !slices.Contains(f.runIDs, id) }):
 		f.Result, f.Reason = resultFailedNow, f.failureText(ctx, w)
@@ -218,16 +218,16 @@ func (f *firingRepair) advance(ctx context.Context) error {
 // failureText describes the newest failure of some work.
 func (f *firingRepair) failureText(ctx context.Context, w *api.RepairWork) string {
 	step, ids := w.Steps[0], w.Firings[0].RunIDs
-	record, _ := f.client.OnNode(f.Host).RunRecord(ctx, step, ids[0]) // Without the record, the text has no cause.
+	record, _ := f.Client.OnNode(f.Host).RunRecord(ctx, step, ids[0]) // Without the record, the text has no cause.
 	if record.Run == nil {
 		return step + " has failed again"
 	}
-	return textIf(step != f.Job, step+": ") + withErrorLine(causeText(record.Run), record.Run.ErrorLine)
+	return If(step != f.Job, step+": ") + WithErrorLine(CauseText(record.Run), record.Run.ErrorLine)
 }
 
 // startWork starts the firing, and waits for the end of its first run.
 func (f *firingRepair) startWork(ctx context.Context, w *api.RepairWork) error {
-	start, err := f.client.Repair(ctx, w, w.Firings[0])
+	start, err := f.Client.Repair(ctx, w, w.Firings[0])
 	switch {
 	case err != nil:
 		return err
@@ -242,11 +242,11 @@ func (f *firingRepair) startWork(ctx context.Context, w *api.RepairWork) error {
 		f.Result, f.Reason = resultLeft, start.Reason
 		return nil
 	case start.State == api.StartWaiting && start.RunID != "":
-		f.hintf("%s waits: %s", f.name(), start.Reason)
+		f.Hintf("%s waits: %s", f.name(), start.Reason)
 	}
 	f.started = append(f.started, w.Steps[0])
 	if start.RunID != "" { // Otherwise the job's owner starts it.
-		f.command.job = w.Steps[0]
+		f.Command.Job = w.Steps[0]
 		f.lastRun, err = f.waitForRun(ctx, start)
 		f.obstacle = errorText(err)
 	}

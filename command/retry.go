@@ -9,16 +9,17 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// retryPause is the pause between the requests of a command that waits. It grows with each use.
-type retryPause time.Duration
+// RetryPause is the pause between the requests of a command that waits. It grows with each use.
+type RetryPause time.Duration
 
-func (p *retryPause) sleep(ctx context.Context) error {
-	*p = retryPause(min(max(2*time.Duration(*p), 20*time.Millisecond), time.Second))
+// Sleep waits twice as long as the last time, from 20 milliseconds up to one second.
+func (p *RetryPause) Sleep(ctx context.Context) error {
+	*p = RetryPause(min(max(2*time.Duration(*p), 20*time.Millisecond), time.Second))
 	return timing.Sleep(ctx, time.Duration(*p))
 }
 
-// mayRecover reports whether a request that has failed can succeed later.
-func mayRecover(err error) bool {
+// MayRecover reports whether a request that has failed can succeed later.
+func MayRecover(err error) bool {
 	status := api.StatusOf(err)
 	return status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }

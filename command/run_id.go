@@ -9,10 +9,10 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// wholeRunID expands a short ID of a run of the job in the arguments. It returns any other text unchanged, and also a short
+// WholeRunID expands a short ID of a run of the job in the arguments. It returns any other text unchanged, and also a short
 // ID that matches no run, so that the next request reports it.
-func wholeRunID(ctx context.Context, c *command, id string) (string, error) {
-	if len(id) != shortIDLength {
+func WholeRunID(ctx context.Context, c *Command, id string) (string, error) {
+	if len(id) != ShortIDLength {
 		return id, nil
 	}
 	matches, err := runIDsEndingIn(ctx, c, id)
@@ -22,20 +22,20 @@ func wholeRunID(ctx context.Context, c *command, id string) (string, error) {
 	case len(matches) == 0:
 		return id, nil
 	case len(matches) > 1:
-		return "", failf("several runs of %s have an ID that ends in %s", c.job, id).withHint("give a whole ID: %s", namesText(matches, listedHosts))
+		return "", Failf("several runs of %s have an ID that ends in %s", c.Job, id).WithHint("give a whole ID: %s", Names(matches, ListedHosts))
 	}
 	return matches[0], nil
 }
 
 // runIDsEndingIn searches all runs of the job. It begins with the runs in progress, so that it also finds a run that ends
 // meanwhile.
-func runIDsEndingIn(ctx context.Context, c *command, suffix string) (matches []string, err error) {
+func runIDsEndingIn(ctx context.Context, c *Command, suffix string) (matches []string, err error) {
 	consider := func(id string) {
 		if strings.HasSuffix(id, suffix) {
 			matches = append(matches, id)
 		}
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job, Brief: true})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.Job, Brief: true})
 	if err != nil {
 		return nil, err
 	}
@@ -44,12 +44,12 @@ func runIDsEndingIn(ctx context.Context, c *command, suffix string) (matches []s
 			consider(run.ID)
 		}
 	}
-	for page, err := range c.client.RunPages(ctx, api.RunQuery{Job: c.job, Limit: runsPerPage}) {
+	for page, err := range c.Client.RunPages(ctx, api.RunQuery{Job: c.Job, Limit: RunsPerPage}) {
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range page.Runs {
-			if r.Run != nil && !isOfOtherJob(r, c.job) {
+			if r.Run != nil && !IsOfOtherJob(r, c.Job) {
 				consider(r.Run.ID)
 			}
 		}
@@ -57,8 +57,8 @@ func runIDsEndingIn(ctx context.Context, c *command, suffix string) (matches []s
 	return lists.Distinct(matches), nil
 }
 
-// isOfOtherJob reports whether a record is in the response only because the agent treats a name that contains * as a pattern.
-func isOfOtherJob(r api.RunRecord, job string) bool { return r.Job != job && jobset.Match(job, r.Job) }
+// IsOfOtherJob reports whether a record is in the response only because the agent treats a name that contains * as a pattern.
+func IsOfOtherJob(r api.RunRecord, job string) bool { return r.Job != job && jobset.Match(job, r.Job) }
 
-// runsPerPage is the most that an agent sends at once.
-const runsPerPage = 1000
+// RunsPerPage is the most that an agent sends at once.
+const RunsPerPage = 1000

@@ -23,8 +23,9 @@ import (
 // rowsOnTerminal is the length of the table on a terminal, unless the user has given a period or a count.
 const rowsOnTerminal = 50
 
-func runsCommand(c *command) action {
-	c.describe("List the runs and missed firings of all jobs", selectionUsage, `
+// RunsCommand defines "yacron2 runs".
+func RunsCommand(c *Command) Action {
+	c.Describe("List the runs and missed firings of all jobs", SelectionUsage, `
 Lists the finished runs and missed firings of all jobs and nodes, newest first.
 A run is listed at its start, and a missed firing at its scheduled time. The
 table shows only the newest of consecutive polls, and -summary ignores polls.
@@ -43,61 +44,61 @@ are in the time zone of this machine. For example:
   yacron2 runs 'backup-*' -from=30d -format=csv >backups.csv
   yacron2 runs -summary -from=22:00 -to=06:00`)
 	var q api.RunQuery
-	c.addSelection()
+	c.AddSelection()
 	patternFlag(c, "job")
-	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
-	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
-	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
-	periodFilter(c.flags, &q.From, &q.To, c.Now, "Only records from this `TIME` on.",
+	c.Flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
+	c.Flags.List(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
+	c.Flags.List(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
+	periodFilter(c.Flags, &q.From, &q.To, c.Now, "Only records from this `TIME` on.",
 		"Only records before this `TIME`.")
 	runningAtFlag(c, &q)
-	failed := c.flags.Bool("failed", false, "Only what has failed, was lost or was missed.")
-	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
-	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. 0 lists all.")
-	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
-	c.csv = true
+	failed := c.Flags.Bool("failed", false, "Only what has failed, was lost or was missed.")
+	summary := c.Flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
+	n := c.Flags.Int("n", 0, "Stop after `COUNT` rows. 0 lists all.")
+	c.Flags.StringVar(&c.Format, "format", FormatTable, "`FORMAT` of the output: table, json or csv.")
+	c.AllowsCSV = true
 	return func(ctx context.Context) error {
-		switch hasPeriod := c.flags.given("from") || c.flags.given("to"); {
+		switch hasPeriod := c.Flags.Given("from") || c.Flags.Given("to"); {
 		case *n < 0:
-			return usagef("-n=%d: must be a number above 0", *n)
-		case c.flags.given("at") && (hasPeriod || *summary):
-			return usagef("-at cannot be combined with -from, -to or -summary")
+			return Usagef("-n=%d: must be a number above 0", *n)
+		case c.Flags.Given("at") && (hasPeriod || *summary):
+			return Usagef("-at cannot be combined with -from, -to or -summary")
 		case *failed && len(q.Status) > 0:
-			return usagef("-failed and -status are mutually exclusive")
+			return Usagef("-failed and -status are mutually exclusive")
 		case *failed:
 			q.Status = []string{api.OutcomeFailure, api.OutcomeLost, api.RecordMissed}
 		}
-		q.Selection = c.apiSelection()
+		q.Selection = c.APISelection()
 		if *summary {
 			return printRunSummary(ctx, c, q, *n)
 		}
-		isUnbounded := !c.flags.given("n") && q.From.IsZero() && q.To.IsZero()
-		if !isUnbounded || c.format != formatTable || !c.Terminal(c.Stdout) {
+		isUnbounded := !c.Flags.Given("n") && q.From.IsZero() && q.To.IsZero()
+		if !isUnbounded || c.Format != FormatTable || !c.Terminal(c.Stdout) {
 			_, err := printRunPages(ctx, c, q, cmp.Or(*n, math.MaxInt))
 			return err
 		}
 		hasMore, err := printRunPages(ctx, c, q, rowsOnTerminal)
 		if hasMore {
-			c.hintf("these are the newest %d rows; for more, add a period such as -from=7d, or -n=0 for all", rowsOnTerminal)
+			c.Hintf("these are the newest %d rows; for more, add a period such as -from=7d, or -n=0 for all", rowsOnTerminal)
 		}
 		return err
 	}
 }
 
 // printRunPages prints up to limit records of a query, and reports whether there are more.
-func printRunPages(ctx context.Context, c *command, q api.RunQuery, limit int) (hasMore bool, err error) {
-	q.Limit, q.FoldPolls = min(limit, runsPerPage), c.format == formatTable
-	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.format, layout: newRunsTable(c.style())}
+func printRunPages(ctx context.Context, c *Command, q api.RunQuery, limit int) (hasMore bool, err error) {
+	q.Limit, q.FoldPolls = min(limit, RunsPerPage), c.Format == FormatTable
+	out := &runPrinter{Writer: bufio.NewWriterSize(c.Stdout, 64<<10), format: c.Format, layout: newRunsTable(c.Style())}
 	polls := newPollNamer(c)
 	var page api.RunPage
 	for page, err = range runPages(ctx, c, q) {
 		if err != nil {
-			return false, queryError(err)
+			return false, QueryError(err)
 		}
 		wanted := limit - out.count
 		hasMore = page.NextCursor != "" || len(page.Runs) > wanted
 		page.Runs = page.Runs[:min(wanted, len(page.Runs))]
-		if c.format == formatTable {
+		if c.Format == FormatTable {
 			polls.renameRecords(ctx, page.Runs)
 		}
 		if err := out.print(page.Runs, !hasMore || len(page.Runs) == wanted); err != nil {
@@ -121,15 +122,15 @@ func noteCoverage(e Env, page api.RunPage, hasMore bool, from, to time.Time) {
 	if hasMore && len(page.Runs) > 0 {
 		from = page.Runs[len(page.Runs)-1].Time.Time
 	} else if (!from.IsZero() || !to.IsZero() || slices.ContainsFunc(page.Runs, older)) && page.CompleteSince.After(from) {
-		e.hintf("records before %s may have been pruned, or were never kept", instantText(page.CompleteSince))
+		e.Hintf("records before %s may have been pruned, or were never kept", Instant(page.CompleteSince))
 	}
 	for _, gap := range page.Gaps {
 		if gap.To.After(from) {
-			e.warnf("records%s may be missing from %s", prefixed(" of node ", gap.Node), spanText(gap.From, gap.To))
+			e.Warnf("records%s may be missing from %s", Prefixed(" of node ", gap.Node), Span(gap.From, gap.To))
 		}
 	}
 	if page.CatchingUp {
-		e.warnf("this node is still copying older records from the other nodes")
+		e.Warnf("this node is still copying older records from the other nodes")
 	}
 }
 
@@ -138,19 +139,19 @@ type runPrinter struct {
 	*bufio.Writer
 	format string
 	count  int // of the records so far
-	layout *table
+	layout *Table
 }
 
-func newRunsTable(s style) *table {
+func newRunsTable(s Style) *Table {
 	header := []string{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"}
-	return newTable(s, header, 0, 0, 11, 6, 8) // so that later pages seldom need more room
+	return NewTable(s, header, 0, 0, 11, 6, 8) // so that later pages seldom need more room
 }
 
 func (p *runPrinter) print(records []api.RunRecord, last bool) (err error) {
 	switch p.format {
-	case formatJSON:
+	case FormatJSON:
 		err = p.json(records, last)
-	case formatCSV:
+	case FormatCSV:
 		err = p.csv(records)
 	default:
 		p.table(records)
@@ -166,9 +167,9 @@ func (p *runPrinter) json(records []api.RunRecord, last bool) error {
 		if err != nil {
 			return err
 		}
-		_, _ = p.WriteString(cmp.Or(textIf(p.count+i > 0, ",\n  "), "[\n  ") + string(asciiControls(data)))
+		_, _ = p.WriteString(cmp.Or(If(p.count+i > 0, ",\n  "), "[\n  ") + string(ASCIIControls(data)))
 	}
-	_, err := p.WriteString(textIf(last, cmp.Or(textIf(p.count+len(records) > 0, "\n]\n"), "[]\n")))
+	_, err := p.WriteString(If(last, cmp.Or(If(p.count+len(records) > 0, "\n]\n"), "[]\n")))
 	return err
 }
 
@@ -177,18 +178,18 @@ func (p *runPrinter) table(records []api.RunRecord) {
 		_, _ = p.WriteString("no runs\n")
 		return
 	}
-	p.layout.print(p, lists.Map(records, p.cells))
+	p.layout.Print(p, lists.Map(records, p.cells))
 }
 
 func (p *runPrinter) cells(r api.RunRecord) []string {
 	if m := r.Missed; m != nil {
-		several := textIf(m.Count > 0, fmt.Sprintf(" (%s firings since %s)", cmp.Or(textIf(m.Count > 1, fmt.Sprint(m.Count)), "all"), instantText(m.First)))
-		return []string{instantText(r.Time), r.Job, r.Status, "", "", m.Node, "", join(": ", m.Code, m.Reason) + several}
+		several := If(m.Count > 0, fmt.Sprintf(" (%s firings since %s)", cmp.Or(If(m.Count > 1, fmt.Sprint(m.Count)), "all"), Instant(m.First)))
+		return []string{Instant(r.Time), r.Job, r.Status, "", "", m.Node, "", Join(": ", m.Code, m.Reason) + several}
 	}
 	run := runOf(r)
 	return []string{
-		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node,
-		p.layout.style.runID(run.ID), explainedReasonText(run),
+		Instant(r.Time), r.Job, ExitText(r.Status, run.ExitCode), Seconds(run.Duration), runTriggerText(run), run.Node,
+		p.layout.Style.RunID(run.ID), explainedReasonText(run),
 	}
 }
 
@@ -206,9 +207,9 @@ func (p *runPrinter) csv(records []api.RunRecord) error {
 		}
 		_ = out.Write([]string{
 			r.Time.String(), csvText(r.Job), csvText(r.Status), csvText(run.Node + m.Node), run.Firing.String() + m.Firing.String(), run.FinishedAt.String(),
-			csvSeconds(run.Duration), exit, csvText(run.Trigger), textIf(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
-			csvText(m.Code), textIf(r.Missed != nil, strconv.FormatInt(max(1, m.Count), 10)),
-			csvText(join("; ", m.Reason, reasonText(run))),
+			csvSeconds(run.Duration), exit, csvText(run.Trigger), If(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
+			csvText(m.Code), If(r.Missed != nil, strconv.FormatInt(max(1, m.Count), 10)),
+			csvText(Join("; ", m.Reason, reasonText(run))),
 		})
 	}
 	out.Flush()
@@ -228,7 +229,7 @@ var formulaStart = lazyregexp.New(`(^|;)([\pZ"]*[-+=@－＋＝＠])`)
 
 // csvText returns text in one line, with an apostrophe before anything that a spreadsheet would evaluate.
 func csvText(text string) string {
-	text = plain(text)
+	text = Plain(text)
 	first, _ := utf8.DecodeRuneInString(text)
 	if text == "" || (unicode.IsLetter(first) || unicode.IsDigit(first)) && !strings.Contains(text, ";") {
 		return text // Nearly all cells take this shortcut.

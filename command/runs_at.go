@@ -17,15 +17,15 @@ import (
 // This file has the option -at of runs.
 
 // runningAtFlag adds the option. Tables show whole seconds, so the option stands for the whole second that it names.
-func runningAtFlag(c *command, q *api.RunQuery) {
-	c.flags.Func("at", "Only the runs that were in progress at this `TIME`, including those that have not ended yet.", func(value string) error {
+func runningAtFlag(c *Command, q *api.RunQuery) {
+	c.Flags.Func("at", "Only the runs that were in progress at this `TIME`, including those that have not ended yet.", func(value string) error {
 		at, err := timetext.ParseTime(value, c.Now().UTC())
 		switch {
 		case err != nil:
 			return err
-		case isDate(value):
+		case IsDate(value):
 			return errors.New("the time of day is missing")
-		case at.After(c.Now().Add(clockMargin)):
+		case at.After(c.Now().Add(ClockMargin)):
 			return errors.New("that time is in the future")
 		}
 		q.EndedFrom = at.Truncate(time.Second)
@@ -35,21 +35,21 @@ func runningAtFlag(c *command, q *api.RunQuery) {
 }
 
 // runPages yields the pages of a query. With -at, there is only one page.
-func runPages(ctx context.Context, c *command, q api.RunQuery) iter.Seq2[api.RunPage, error] {
+func runPages(ctx context.Context, c *Command, q api.RunQuery) iter.Seq2[api.RunPage, error] {
 	if q.EndedFrom.IsZero() {
-		return c.client.RunPages(ctx, q)
+		return c.Client.RunPages(ctx, q)
 	}
 	return func(yield func(api.RunPage, error) bool) { yield(runsAt(ctx, c, q)) }
 }
 
 // runsAt returns the runs for -at. It asks for the runs in progress first, so that it also finds a run that ends meanwhile.
-func runsAt(ctx context.Context, c *command, q api.RunQuery) (all api.RunPage, err error) {
+func runsAt(ctx context.Context, c *Command, q api.RunQuery) (all api.RunPage, err error) {
 	records, err := runsInProgress(ctx, c, q)
 	if err != nil {
 		return all, err
 	}
-	q.Limit = runsPerPage
-	for all, err = range c.client.RunPages(ctx, q) {
+	q.Limit = RunsPerPage
+	for all, err = range c.Client.RunPages(ctx, q) {
 		if err != nil {
 			return all, err
 		}
@@ -67,7 +67,7 @@ func runsAt(ctx context.Context, c *command, q api.RunQuery) (all api.RunPage, e
 }
 
 // runsInProgress returns the runs that a query selects and that have not ended, by their IDs.
-func runsInProgress(ctx context.Context, c *command, q api.RunQuery) (map[string]api.RunRecord, error) {
+func runsInProgress(ctx context.Context, c *Command, q api.RunQuery) (map[string]api.RunRecord, error) {
 	records := map[string]api.RunRecord{}
 	if len(q.Status) > 0 { // Their outcome is not known yet.
 		return records, nil
@@ -80,20 +80,20 @@ func runsInProgress(ctx context.Context, c *command, q api.RunQuery) (map[string
 			records[run.ID] = api.RunRecord{Job: job, Status: api.RecordRunning, Time: run.StartedAt, Running: &run}
 		}
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
 	if err != nil {
 		return nil, err
 	}
 	for _, job := range jobs {
 		for _, run := range job.RunningOn {
-			if c.selects(job) {
+			if c.Selects(job) {
 				consider(job.Name, run)
 			}
 		}
 	}
-	removed, err := c.client.RemovedRuns(ctx)
+	removed, err := c.Client.RemovedRuns(ctx)
 	for _, run := range removed {
-		if c.selectsRemoved(run) {
+		if c.SelectsRemoved(run) {
 			consider(run.Job, run.RunningRun)
 		}
 	}

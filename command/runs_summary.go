@@ -11,29 +11,29 @@ import (
 )
 
 // printRunSummary prints one row for each job of a query, the slowest first. limit is 0 for all jobs.
-func printRunSummary(ctx context.Context, c *command, q api.RunQuery, limit int) error {
-	answer, err := c.client.RunTotals(ctx, q, api.TotalsByJob)
+func printRunSummary(ctx context.Context, c *Command, q api.RunQuery, limit int) error {
+	answer, err := c.Client.RunTotals(ctx, q, api.TotalsByJob)
 	if err != nil {
-		return queryError(err)
+		return QueryError(err)
 	}
 	totals := answer.Totals
 	if limit > 0 {
 		totals = totals[:min(limit, len(totals))]
 	}
-	switch c.format {
-	case formatJSON:
-		err = c.json(totals, "  ")
-	case formatCSV:
+	switch c.Format {
+	case FormatJSON:
+		err = c.JSON(totals, "  ")
+	case FormatCSV:
 		header := strings.Fields("job runs success failure cancelled lost missed median_duration max_duration")
 		err = csv.NewWriter(c.Stdout).WriteAll(append([][]string{header}, lists.Map(totals, totalFields)...))
 	default:
-		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, lists.Map(totals, totalCells), "no runs")
+		c.PrintTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, lists.Map(totals, totalCells), "no runs")
 	}
 	if len(totals) == 0 {
 		warnIfNoJobMatches(ctx, c)
 	}
 	if len(answer.Omitted) > 0 {
-		c.hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", plain(namesText(answer.Omitted, listedItems)))
+		c.Hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", Plain(Names(answer.Omitted, ListedItems)))
 	}
 	coverage := api.RunPage{CompleteSince: answer.CompleteSince, Gaps: answer.Gaps, CatchingUp: answer.CatchingUp}
 	noteCoverage(c.Env, coverage, false, q.From, q.To)
@@ -43,7 +43,7 @@ func printRunSummary(ctx context.Context, c *command, q api.RunQuery, limit int)
 func totalCells(t api.RunTotal) []string {
 	return []string{
 		t.Name, decimal(t.Runs), decimal(t.Failure), decimal(t.Lost), decimal(t.Missed),
-		secondsText(t.MedianDuration), secondsText(t.MaxDuration),
+		Seconds(t.MedianDuration), Seconds(t.MaxDuration),
 	}
 }
 

@@ -12,44 +12,45 @@ import (
 
 // This file has what all commands share that take a set of jobs: names or patterns as arguments, and -label.
 
-const selectionUsage = "[options] [JOB|PATTERN ...]"
+// SelectionUsage is the usage line of a command that takes a set of jobs.
+const SelectionUsage = "[options] [JOB|PATTERN ...]"
 
-// selectionOptions holds the options that select jobs, in addition to the arguments.
-type selectionOptions struct {
-	patterns []string // from -match, -job or -all
-	labels   []string
+// SelectionOptions holds the options that select jobs, in addition to the arguments.
+type SelectionOptions struct {
+	Patterns []string // from -match, -job or -all
+	Labels   []string
 }
 
-// addSelection adds -label to a command that takes a set of jobs.
-func (c *command) addSelection() {
-	c.flags.list(&c.selecting.labels, "label", "Only the jobs that have the label `KEY=VALUE`. Can be repeated, and each label narrows the set.")
+// AddSelection adds -label to a command that takes a set of jobs.
+func (c *Command) AddSelection() {
+	c.Flags.List(&c.Selecting.Labels, "label", "Only the jobs that have the label `KEY=VALUE`. Can be repeated, and each label narrows the set.")
 }
 
-// parseSelection sets c.selection. It rejects an empty argument, so that an unset shell variable cannot widen the set.
-func (c *command) parseSelection() (err error) {
-	if slices.Contains(c.args, "") {
-		return usagef("the job name or pattern is empty")
+// parseSelection sets c.Selection. It rejects an empty argument, so that an unset shell variable cannot widen the set.
+func (c *Command) parseSelection() (err error) {
+	if slices.Contains(c.Args, "") {
+		return Usagef("the job name or pattern is empty")
 	}
-	if c.selection, err = jobset.Parse(lists.Distinct(slices.Concat(c.args, c.selecting.patterns)), c.selecting.labels); err != nil {
-		return usagef("-label: %v", err)
+	if c.Selection, err = jobset.Parse(lists.Distinct(slices.Concat(c.Args, c.Selecting.Patterns)), c.Selecting.Labels); err != nil {
+		return Usagef("-label: %v", err)
 	}
 	return nil
 }
 
-// apiSelection returns the selection for a request.
-func (c *command) apiSelection() api.Selection {
-	return api.Selection{Jobs: c.selection.Patterns, Labels: api.LabelsOf(c.selection.Labels)}
+// APISelection returns the selection for a request.
+func (c *Command) APISelection() api.Selection {
+	return api.Selection{Jobs: c.Selection.Patterns, Labels: api.LabelsOf(c.Selection.Labels)}
 }
 
-// selects reports whether the selection contains a job.
-func (c *command) selects(job api.Job) bool { return c.selection.Matches(job.Name, job.Labels) }
+// Selects reports whether the selection contains a job.
+func (c *Command) Selects(job api.Job) bool { return c.Selection.Matches(job.Name, job.Labels) }
 
-// selectsRemoved reports whether the selection contains the job of a run. A removed job has no labels.
-func (c *command) selectsRemoved(run api.RemovedRun) bool { return c.selection.Matches(run.Job, nil) }
+// SelectsRemoved reports whether the selection contains the job of a run. A removed job has no labels.
+func (c *Command) SelectsRemoved(run api.RemovedRun) bool { return c.Selection.Matches(run.Job, nil) }
 
-// compareSelection compares the selection with some jobs, and with the removed jobs that still run.
-func (c *command) compareSelection(jobs []api.Job, removed []api.RemovedRun) (warning string, err error) {
-	return c.selection.Check(func(yield func(string, map[string]string) bool) {
+// CompareSelection compares the selection with some jobs, and with the removed jobs that still run.
+func (c *Command) CompareSelection(jobs []api.Job, removed []api.RemovedRun) (warning string, err error) {
+	return c.Selection.Check(func(yield func(string, map[string]string) bool) {
 		for i := range jobs {
 			if !yield(jobs[i].Name, jobs[i].Labels) {
 				return
@@ -63,27 +64,27 @@ func (c *command) compareSelection(jobs []api.Job, removed []api.RemovedRun) (wa
 	})
 }
 
-// checkSelection returns an error for an unknown name or label, and warns of a pattern without a match. It asks for the
+// CheckSelection returns an error for an unknown name or label, and warns of a pattern without a match. It asks for the
 // jobs of all hosts only if found, which may be a part of them, leaves a doubt.
-func (c *command) checkSelection(ctx context.Context, found []api.Job, removed []api.RemovedRun) error {
-	if warning, _ := c.compareSelection(found, removed); warning == "" {
+func (c *Command) CheckSelection(ctx context.Context, found []api.Job, removed []api.RemovedRun) error {
+	if warning, _ := c.CompareSelection(found, removed); warning == "" {
 		return nil
 	}
-	all, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
+	all, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Brief: true})
 	if err != nil {
 		return err
 	}
-	warning, err := c.compareSelection(all, removed)
+	warning, err := c.CompareSelection(all, removed)
 	if unknown, ok := errors.AsType[*jobset.UnknownError](err); ok && unknown.Label != "" {
 		known := lists.Distinct(slices.Concat(lists.Map(all, func(j api.Job) []string { return jobset.Pairs(j.Labels) })...))
-		return failf("%v%s", unknown, didYouMean(unknown.Label, known)).withHint("yacron2 job show JOB prints the labels of a job")
+		return Failf("%v%s", unknown, DidYouMean(unknown.Label, known)).WithHint("yacron2 job show JOB prints the labels of a job")
 	} else if ok {
-		c.job = unknown.Name
-		return c.unknownJob(ctx)
+		c.Job = unknown.Name
+		return c.UnknownJob(ctx)
 	}
-	printWarning(c.Env, warning)
+	PrintWarning(c.Env, warning)
 	return nil
 }
 
-// labels returns the labels of the selection for a request.
-func (c *command) labels() api.Labels { return api.LabelsOf(c.selection.Labels) }
+// Labels returns the labels of the selection for a request.
+func (c *Command) Labels() api.Labels { return api.LabelsOf(c.Selection.Labels) }

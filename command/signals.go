@@ -7,9 +7,9 @@ import (
 	"syscall"
 )
 
-// untilStopped returns a context that ends with an interrupt, SIGTERM, a hangup or one of some more signals. A second
+// UntilStopped returns a context that ends with an interrupt, SIGTERM, a hangup or one of some more signals. A second
 // signal ends the process at once.
-func untilStopped(ctx context.Context, more ...os.Signal) (context.Context, context.CancelFunc) {
+func UntilStopped(ctx context.Context, more ...os.Signal) (context.Context, context.CancelFunc) {
 	signals := append([]os.Signal{os.Interrupt, syscall.SIGTERM}, more...)
 	if !signal.Ignored(syscall.SIGHUP) { // Subscribing would undo the effect of nohup.
 		signals = append(signals, syscall.SIGHUP)

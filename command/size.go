@@ -15,37 +15,38 @@ const (
 	hoursPerYear = 8760 // firings of an hourly job
 )
 
-func sizeCommand(c *command) action {
-	c.describe("Estimate availability by cluster size", "[options]", `
+// SizeCommand defines "yacron2 size".
+func SizeCommand(c *Command) Action {
+	c.Describe("Estimate availability by cluster size", "[options]", `
 Lists, for each cluster size, the probability that a majority is up and Leader
 jobs can run. It assumes independent failures, so it is too optimistic if one
 fault can affect several nodes.`)
-	nodes := c.flags.Int("nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
-	up := c.flags.Float64("p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
-	firings := c.flags.Float64("firings", hoursPerYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
-	c.formatFlag()
+	nodes := c.Flags.Int("nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
+	up := c.Flags.Float64("p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
+	firings := c.Flags.Float64("firings", hoursPerYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
+	c.FormatFlag()
 	return func(context.Context) error {
 		switch {
 		case *nodes < 1 || *nodes > maxSizeNodes:
-			return usagef("-nodes=%d: must be 1 to %d", *nodes, maxSizeNodes)
+			return Usagef("-nodes=%d: must be 1 to %d", *nodes, maxSizeNodes)
 		case !(*up > 0 && *up < 1): // NaN too
-			return usagef("-p=%v: must be a number between 0 and 1, such as 0.99", *up)
+			return Usagef("-p=%v: must be a number between 0 and 1, such as 0.99", *up)
 		case !(*firings > 0) || math.IsInf(*firings, 1):
-			return usagef("-firings=%v: must be a number above 0", *firings)
+			return Usagef("-firings=%v: must be a number above 0", *firings)
 		}
-		list := make([]clusterSize, *nodes)
+		list := make([]Size, *nodes)
 		for i := range list {
 			list[i] = sizeOf(i+1, *up, *firings)
 		}
-		return c.show(list, nil, func() {
+		return c.Show(list, nil, func() {
 			skipped := "SKIPPED OF " + strconv.FormatFloat(*firings, 'f', -1, 64)
-			c.table([]string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, lists.Map(list, clusterSize.row))
+			c.Table([]string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, lists.Map(list, Size.row))
 		})
 	}
 }
 
-// clusterSize is one row of the list.
-type clusterSize struct {
+// Size is one row of the list.
+type Size struct {
 	Nodes     int     `json:"nodes"`
 	Quorum    int     `json:"quorum"`
 	Tolerates int     `json:"tolerates"` // nodes that may be away
@@ -58,8 +59,8 @@ type clusterSize struct {
 
 // sizeOf computes the row for one cluster size. It assumes that each node is available with probability up,
 // independently of the other nodes.
-func sizeOf(nodes int, up, firings float64) clusterSize {
-	s := clusterSize{Nodes: nodes, Quorum: election.Quorum(nodes)}
+func sizeOf(nodes int, up, firings float64) Size {
+	s := Size{Nodes: nodes, Quorum: election.Quorum(nodes)}
 	s.Tolerates = nodes - s.Quorum
 	// The lower tail of the binomial distribution. Computing it as 1 minus the upper tail
 	// would lose precision.
@@ -79,7 +80,7 @@ func sizeOf(nodes int, up, firings float64) clusterSize {
 	return s
 }
 
-func (s clusterSize) row() []string {
+func (s Size) row() []string {
 	digits := min(int(max(s.Nines, 0))+1, 12) // enough to distinguish the percentage from 100
 	skipped := fmt.Sprintf("%.2g", s.Skipped)
 	if s.Skipped >= 10 {

@@ -14,12 +14,12 @@ import (
 
 func TestSize(t *testing.T) {
 	r := run(t, nil, "size", "-nodes=5", "-p", "0.99")
-	r.expect(t, exitOK, []string{"NODES  QUORUM", "SKIPPED OF 8760"}, nil)
+	r.expect(t, ExitOK, []string{"NODES  QUORUM", "SKIPPED OF 8760"}, nil)
 	golden(t, "size/table.txt", r.out)
 
 	r = run(t, nil, "size", "-nodes=3", "-p=0.9", "-firings=1000", "-format=json")
 	golden(t, "size/list.json", r.out)
-	var list []clusterSize
+	var list []Size
 	r.decode(t, &list)
 	three := list[2]
 	assert.Equal(t, 3, three.Nodes, "nodes")
@@ -70,11 +70,11 @@ func TestSizeIsBinomial(t *testing.T) {
 // A probability that is too small for a float64 is still a number in both formats.
 func TestSizeUnderflow(t *testing.T) {
 	r := run(t, nil, "size", "-nodes=99", "-p=0.99999999")
-	r.expect(t, exitOK, []string{"100.000000000000%"}, nil)
+	r.expect(t, ExitOK, []string{"100.000000000000%"}, nil)
 	if strings.Contains(r.out, "BADPREC") || strings.Contains(r.out, "Inf") {
 		t.Errorf("got\n%s", r.out)
 	}
-	run(t, nil, "size", "-nodes=99", "-p=0.99999999", "-format=json").expect(t, exitOK, []string{`"nodes": 99`}, nil)
+	run(t, nil, "size", "-nodes=99", "-p=0.99999999", "-format=json").expect(t, ExitOK, []string{`"nodes": 99`}, nil)
 }
 
 func TestSizeMisuse(t *testing.T) {
@@ -83,7 +83,7 @@ func TestSizeMisuse(t *testing.T) {
 		"-p=1": "-p=1: must be a number between 0 and 1", "-p=0": "-p=0: ", "-p=NaN": "-p=NaN: ", "-p=99": "-p=99: ",
 		"-firings=0": "-firings=0: must be a number above 0", "-firings=+Inf": "-firings=+Inf: ",
 	} {
-		run(t, nil, "size", args).expect(t, exitMisuse, nil, []string{want, "yacron2 size -help"})
+		run(t, nil, "size", args).expect(t, ExitMisuse, nil, []string{want, "yacron2 size -help"})
 	}
 }
 

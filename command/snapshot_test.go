@@ -24,19 +24,19 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 			_, _ = w.Write(data)
 		}))
 		t.Cleanup(server.Close)
-		return map[string]string{envAddress: server.URL}
+		return map[string]string{EnvAddress: server.URL}
 	}
 	dir := t.TempDir()
 	path := filepath.Join(dir, "history.snap")
-	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, exitOK, []string{"Saved"}, nil)
-	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, exitFailed, nil, []string{"incomplete"})
+	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, ExitOK, []string{"Saved"}, nil)
+	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, ExitFailed, nil, []string{"incomplete"})
 	files, _ := os.ReadDir(dir)
 	assert.Len(t, files, 1, "the failed save should not leave a temporary file")
 	got, err := os.ReadFile(path)
 	require.NoError(t, err)
 	assert.Equal(t, whole.Bytes(), got, "the failed save should keep the earlier snapshot")
-	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, exitOK, []string{whole.String()}, nil)
-	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, exitFailed, nil, []string{"not a regular file"})
+	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, ExitOK, []string{whole.String()}, nil)
+	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, ExitFailed, nil, []string{"not a regular file"})
 }
 
 func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
@@ -45,14 +45,14 @@ func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
 		w.Write([]byte(`{"records": 20, "added": 6, "too_old": 2, "no_room": 3, "conflicting": 4, "future": 5, "shortened": 1}`))
 	}))
 	defer server.Close()
-	run(t, map[string]string{envAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, exitOK, []string{"Added 6 of 20"},
+	run(t, map[string]string{EnvAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, ExitOK, []string{"Added 6 of 20"},
 		[]string{"2 records older", "3 records because the history is full", "4 records for which the agent already has", "5 records dated", "texts of 1 record"})
 }
 
 func TestSnapshotErrors(t *testing.T) {
-	env := map[string]string{envAddress: serve(t, nil), "TERM": "xterm"}
+	env := map[string]string{EnvAddress: serve(t, nil), "TERM": "xterm"}
 	path := filepath.Join(t.TempDir(), "none")
-	run(t, env, "snapshot", "save").expect(t, exitMisuse, nil, []string{"one file name"})
-	run(t, env, "snapshot", "save", "-").expect(t, exitMisuse, nil, []string{"binary data"})
-	run(t, env, "snapshot", "restore", path).expect(t, exitFailed, nil, []string{path})
+	run(t, env, "snapshot", "save").expect(t, ExitMisuse, nil, []string{"one file name"})
+	run(t, env, "snapshot", "save", "-").expect(t, ExitMisuse, nil, []string{"binary data"})
+	run(t, env, "snapshot", "restore", path).expect(t, ExitFailed, nil, []string{path})
 }

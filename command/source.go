@@ -10,42 +10,43 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// source holds the options that name the configuration.
-type source struct{ agent.Options }
+// Source holds the options that name the configuration.
+type Source struct{ agent.Options }
 
-func (c *command) sourceFlags() *source {
-	s := &source{agent.Options{Account: c.Account}}
-	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
+// SourceFlags adds the options -config-dir and -config-file.
+func (c *Command) SourceFlags() *Source {
+	s := &Source{agent.Options{Account: c.Account}}
+	c.Flags.List(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
 		"If no file or directory is named: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.flags.list(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")
+	c.Flags.List(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")
 	return s
 }
 
-// bundleFlag adds the option -bundle.
-func (s *source) bundleFlag(c *command, usage string) {
-	c.flags.BoolVar(&s.AsBundle, "bundle", false, usage)
+// BundleFlag adds the option -bundle.
+func (s *Source) BundleFlag(c *Command, usage string) {
+	c.Flags.BoolVar(&s.AsBundle, "bundle", false, usage)
 }
 
-// given reports whether a file or directory is named.
-func (s *source) given() bool { return len(s.ConfigDirs)+len(s.ConfigFiles) > 0 }
+// Given reports whether a file or directory is named.
+func (s *Source) Given() bool { return len(s.ConfigDirs)+len(s.ConfigFiles) > 0 }
 
-// resolve adds the command's arguments, which are files and directories, or else uses the default.
-func (s *source) resolve(c *command) error {
+// Resolve adds the command's arguments, which are files and directories, or else uses the default.
+func (s *Source) Resolve(c *Command) error {
 	if s.AsBundle {
-		s.ConfigDirs = append(s.ConfigDirs, c.args...)
+		s.ConfigDirs = append(s.ConfigDirs, c.Args...)
 		if len(s.ConfigDirs) == 0 || len(s.ConfigFiles) > 0 {
-			return usagef("-bundle requires one or more directories")
+			return Usagef("-bundle requires one or more directories")
 		}
 		return nil
 	}
-	for _, path := range c.args {
+	for _, path := range c.Args {
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
 			s.ConfigDirs = append(s.ConfigDirs, path)
 		} else {
 			s.ConfigFiles = append(s.ConfigFiles, path)
 		}
 	}
-	if s.given() {
+	if s.Given() {
 		return nil
 	}
 	// A directory may exist for certificates and tokens only.
@@ -54,16 +55,16 @@ func (s *source) resolve(c *command) error {
 		i = slices.IndexFunc(c.ConfigDirs, func(dir string) bool { _, err := os.Stat(dir); return err == nil })
 	}
 	if i < 0 {
-		return failf("no configuration found: neither %s exists", strings.Join(c.ConfigDirs, " nor ")).
-			withHint("specify it with -config-dir or -config-file")
+		return Failf("no configuration found: neither %s exists", strings.Join(c.ConfigDirs, " nor ")).
+			WithHint("specify it with -config-dir or -config-file")
 	}
 	s.ConfigDirs = []string{c.ConfigDirs[i]}
 	return nil
 }
 
-// load reads the configuration with agent.Load or agent.Explain, and ignores warnings.
-func (s *source) load(c *command, read func(agent.Options) (*config.Config, config.Diagnostics)) (*config.Config, error) {
-	if err := s.resolve(c); err != nil {
+// Load reads the configuration with agent.Load or agent.Explain, and ignores warnings.
+func (s *Source) Load(c *Command, read func(agent.Options) (*config.Config, config.Diagnostics)) (*config.Config, error) {
+	if err := s.Resolve(c); err != nil {
 		return nil, err
 	}
 	cfg, diags := read(s.Options)
@@ -73,11 +74,11 @@ func (s *source) load(c *command, read func(agent.Options) (*config.Config, conf
 	return cfg, nil
 }
 
-// loadSigners reads the public keys in the file that an option names.
-func loadSigners(option, file string) ([]config.Signer, error) {
+// LoadSigners reads the public keys in the file that an option names.
+func LoadSigners(option, file string) ([]config.Signer, error) {
 	text, err := readfile.Any(file, config.MaxSignersSize)
 	if err != nil {
-		return nil, failf("%s: %v", option, err)
+		return nil, Failf("%s: %v", option, err)
 	}
 	signers, diags := config.ParseSigners(file, text)
 	if diags.HasErrors() {

@@ -13,9 +13,9 @@ func TestDefaultFolder(t *testing.T) {
 	root := t.TempDir()
 	first, second := filepath.Join(root, "yacron2"), filepath.Join(root, "yacron2.d")
 	chosen := func() string {
-		c := command{Env: Env{Stderr: io.Discard, ConfigDirs: []string{first, second}}}
-		var s source
-		if s.resolve(&c) != nil {
+		c := Command{Env: Env{Stderr: io.Discard, ConfigDirs: []string{first, second}}}
+		var s Source
+		if s.Resolve(&c) != nil {
 			return ""
 		}
 		return s.ConfigDirs[0]

@@ -16,18 +16,18 @@ import (
 
 // This file has both ends of -address ssh://HOST.
 
-// connectOverSSH logs in to the host of c.address, and returns a client for the agent that the relay has chosen there.
-func (c *command) connectOverSSH(ctx context.Context) (*api.Client, error) {
-	target, err := sshrelay.Parse(c.address)
+// connectOverSSH logs in to the host of c.Address, and returns a client for the agent that the relay has chosen there.
+func (c *Command) connectOverSSH(ctx context.Context) (*api.Client, error) {
+	target, err := sshrelay.Parse(c.Address)
 	if err != nil {
-		return nil, usagef("address %q: %v", c.address, err)
+		return nil, Usagef("address %q: %v", c.Address, err)
 	}
 	relay, greeting, err := sshrelay.Open(ctx, sshrelay.Options{
-		Target: target, HasToken: c.token != "", MayPrompt: c.Getenv("COMP_LINE") == "",
-		Notify: func(line string) { c.notef("%s", line) },
+		Target: target, HasToken: c.Token != "", MayPrompt: c.Getenv("COMP_LINE") == "",
+		Notify: func(line string) { c.Notef("%s", line) },
 	})
 	if err != nil {
-		return nil, failf("cannot reach an agent at %s: %v", c.address, err)
+		return nil, Failf("cannot reach an agent at %s: %v", c.Address, err)
 	}
 	c.relay = relay
 
@@ -43,21 +43,21 @@ func (c *command) connectOverSSH(ctx context.Context) (*api.Client, error) {
 		c.local.all = append(c.local.all, a)
 	}
 
-	token := c.token
-	if token == "" && !c.hasToken {
+	token := c.Token
+	if token == "" && !c.HasToken {
 		token = greeting.Token
 	}
 	client, err := api.NewClient(api.ClientConfig{Address: "http://localhost", Token: token, UserAgent: userAgent()})
 	if err != nil {
 		return nil, err
 	}
-	return client.WithDialer(c.address, relay.Dial), nil
+	return client.WithDialer(c.Address, relay.Dial), nil
 }
 
-// chooseForRelay finds the agent as a command on this host does. A request can select only one of the agents that were
+// ChooseForRelay finds the agent as a command on this host does. A request can select only one of the agents that were
 // found, so that a key which is restricted to the relay does not open other sockets.
-func (e *Env) chooseForRelay(request sshrelay.Request) (greeting sshrelay.Greeting, _ sshrelay.Dialer, err error) {
-	configured := e.Getenv(envAddress)
+func (e *Env) ChooseForRelay(request sshrelay.Request) (greeting sshrelay.Greeting, _ sshrelay.Dialer, err error) {
+	configured := e.Getenv(EnvAddress)
 	found := localAgents{address: configured}
 	if configured == "" {
 		found = e.findLocalAgent()
@@ -74,7 +74,7 @@ func (e *Env) chooseForRelay(request sshrelay.Request) (greeting sshrelay.Greeti
 		}
 	}
 	if !request.HasToken {
-		greeting.Token = ownerToken(greeting.Address)
+		greeting.Token = OwnerToken(greeting.Address)
 	}
 	isGuess := configured == "" && greeting.Address == e.tcpAddress()
 	dial, err := relayDialer(greeting.Address, isGuess && request.HasToken)

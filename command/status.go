@@ -8,15 +8,16 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// exitTrouble is the exit code of status if the cluster or the agent is in trouble.
-const exitTrouble = 3
+// ExitTrouble is the exit code of status if the cluster or the agent is in trouble.
+const ExitTrouble = 3
 
 // statusTimeout is how long status waits for the agent before it reports trouble. Monitoring systems do not wait much
 // longer.
 const statusTimeout = 20 * time.Second
 
-func statusCommand(c *command) action {
-	c.describe("Show whether everything is all right", selectionUsage, `
+// Command defines "yacron2 status".
+func statusCommand(c *Command) Action {
+	c.Describe("Show whether everything is all right", SelectionUsage, `
 Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
@@ -29,9 +30,9 @@ problems of the cluster and its nodes are always shown.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, or no job matches, 2 invalid usage.`)
-	c.namesOtherAgents = true
-	c.addSelection()
-	c.formatFlag()
+	c.NamesOtherAgents = true
+	c.AddSelection()
+	c.FormatFlag()
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
@@ -39,13 +40,13 @@ in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 		if err != nil {
 			return statusUnavailable(c, err)
 		}
-		if err := c.checkSelection(ctx, s.selected, s.RemovedRuns); err != nil {
+		if err := c.CheckSelection(ctx, s.selected, s.RemovedRuns); err != nil {
 			return statusUnavailable(c, err)
 		}
-		if !c.selection.IsAll() && len(s.selected)+len(s.RemovedRuns) == 0 { // A check of jobs that are gone must not pass.
-			return statusUnavailable(c, failf("there is no job to check").withHint("yacron2 jobs shows all jobs"))
+		if !c.Selection.IsAll() && len(s.selected)+len(s.RemovedRuns) == 0 { // A check of jobs that are gone must not pass.
+			return statusUnavailable(c, Failf("there is no job to check").WithHint("yacron2 jobs shows all jobs"))
 		}
-		if err := c.show(s.forJSON(), nil, func() { printStatus(c, s) }); err != nil {
+		if err := c.Show(s.forJSON(), nil, func() { printStatus(c, s) }); err != nil {
 			return err
 		}
 		return s.exitCode()
@@ -54,11 +55,11 @@ in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 
 // statusUnavailable reports a failed query of the agent as trouble. With -format=json, it also prints the failure as
 // JSON for monitoring systems.
-func statusUnavailable(c *command, err error) error {
-	f := c.explain(err)
-	f.code = exitTrouble
-	if c.format == formatJSON {
-		_ = c.json(overall{State: stateTrouble, Troubles: []string{f.text}}, "  ") // the failure is printed too
+func statusUnavailable(c *Command, err error) error {
+	f := c.Explain(err)
+	f.Code = ExitTrouble
+	if c.Format == FormatJSON {
+		_ = c.JSON(Overall{State: stateTrouble, Troubles: []string{f.Text}}, "  ") // the failure is printed too
 	}
 	return f
 }
@@ -70,8 +71,8 @@ const (
 	stateTrouble = "trouble"
 )
 
-// overall is the JSON output of status.
-type overall struct {
+// Overall is the JSON output of status.
+type Overall struct {
 	State    string   `json:"state"`
 	Troubles []string `json:"troubles,omitempty"` // of the cluster and the agent, with what to do
 	Notes    []string `json:"notes,omitempty"`    // advice that does not affect State
@@ -106,18 +107,18 @@ type overall struct {
 	absenceGroups map[string]string
 }
 
-func (s *overall) exitCode() exitCode {
+func (s *Overall) exitCode() ExitCode {
 	switch s.State {
 	case stateTrouble:
-		return exitTrouble
+		return ExitTrouble
 	case stateJobs:
-		return exitFailed
+		return ExitFailed
 	}
-	return exitOK
+	return ExitOK
 }
 
 // forJSON returns a copy in which Paused has all pauses of the connected node, even if another node runs the job.
-func (s overall) forJSON() overall {
+func (s Overall) forJSON() Overall {
 	s.Paused = slices.Concat(s.Paused, s.pausedHere)
 	return s
 }

@@ -12,7 +12,7 @@ import (
 const listedRepairs = 3
 
 // printRepairs prints the commands for the first jobs of each list, each command once.
-func printRepairs(c *command, s *overall) {
+func printRepairs(c *Command, s *Overall) {
 	var lines []string
 	listHosts := ""
 	if problems := s.problems(); len(problems) > 0 {
@@ -24,7 +24,7 @@ func printRepairs(c *command, s *overall) {
 		lines = append(lines, "Once the causes are fixed: "+repairAllCommand(c))
 	}
 	for _, list := range s.lists() {
-		limit := len(lines) + listedItems
+		limit := len(lines) + ListedItems
 		open, _ := list.bySilence()
 		for _, item := range foldJobs(open) {
 			isCovered := repairsAll && item.advisesRepair || slices.Contains(lines, item.repair)
@@ -40,19 +40,19 @@ func printRepairs(c *command, s *overall) {
 		lines = append(lines, listHosts)
 	}
 	if len(lines) > 0 {
-		c.printf("\n%s\n", strings.Join(lists.Map(lines, plain), "\n"))
+		c.Printf("\n%s\n", strings.Join(lists.Map(lines, Plain), "\n"))
 	}
 }
 
 // repairAllCommand returns the command that repairs all open problems of the selected jobs.
-func repairAllCommand(c *command) string {
+func repairAllCommand(c *Command) string {
 	var options []string
-	for _, label := range c.selecting.labels {
+	for _, label := range c.Selecting.Labels {
 		options = append(options, "-label", label)
 	}
-	return shell.CommandWith("repair", c.selection.Patterns, options...)
+	return shell.CommandWith("repair", c.Selection.Patterns, options...)
 }
 
 func (n statusItem) whyCommand() string {
-	return shell.Command("why", n.Job, optionWords("-node", n.Host)...)
+	return shell.Command("why", n.Job, OptionWords("-node", n.Host)...)
 }

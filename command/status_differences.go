@@ -32,7 +32,7 @@ func lackedJobsAdvice(differences []api.Differences) string {
 		}
 	}
 	jobs := lists.Map(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
-	return textIf(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+namesText(jobs, listedHosts)+
+	return If(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+Names(jobs, ListedHosts)+
 		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
 }
 
@@ -53,6 +53,6 @@ func envFileAdvice(differences []api.Differences) string {
 	}
 	slices.Sort(jobs)
 	jobs = slices.Compact(jobs)
-	return textIf(len(jobs) > 0, "The nodes differ only in the names of the variables of these jobs: "+namesText(jobs, listedHosts)+
+	return If(len(jobs) > 0, "The nodes differ only in the names of the variables of these jobs: "+Names(jobs, ListedHosts)+
 		". Set the same variables on all nodes, in that file and in the job's environment. The values may differ.")
 }

@@ -11,8 +11,8 @@ import (
 // foldFrom is the number of members above which status advises onProblem.fold.
 const foldFrom = 10
 
-func fetchStatus(ctx context.Context, c *command) (*overall, error) {
-	e, client := c.Env, c.client
+func fetchStatus(ctx context.Context, c *Command) (*Overall, error) {
+	e, client := c.Env, c.Client
 	cluster, err := client.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -21,7 +21,7 @@ func fetchStatus(ctx context.Context, c *command) (*overall, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &overall{State: stateOK, Cluster: &cluster, isAlone: isSingleAgent(&cluster), subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
+	s := &Overall{State: stateOK, Cluster: &cluster, isAlone: IsSingleAgent(&cluster), subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
 	if s.Silences, err = client.Silences(ctx); err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func fetchStatus(ctx context.Context, c *command) (*overall, error) {
 	if s.Node.NoAlerts != "" {
 		s.Notes = slices.Insert(s.Notes, 0, "alerts reach nobody: "+s.Node.NoAlerts)
 	}
-	for _, other := range c.otherAgents() {
+	for _, other := range c.OtherAgents() {
 		s.Notes = append(s.Notes, "another agent is running, which this status does not cover: "+other)
 	}
 	for _, section := range s.Node.Overridden {
@@ -63,26 +63,26 @@ func fetchStatus(ctx context.Context, c *command) (*overall, error) {
 }
 
 // noteSlowNodes names the nodes that have handed over their jobs because of a slow link.
-func (s *overall) noteSlowNodes() {
-	for _, m := range members(s.Cluster) {
+func (s *Overall) noteSlowNodes() {
+	for _, m := range Members(s.Cluster) {
 		if m.Slow {
-			text := "the connection of " + m.name() + " to the voters is too slow to start Leader jobs, so the node owns a job only if no other node can; check its network"
+			text := "the connection of " + m.Name() + " to the voters is too slow to start Leader jobs, so the node owns a job only if no other node can; check its network"
 			s.Notes = append(s.Notes, text)
-			s.subjects[text] = subject{host: m.name()}
+			s.subjects[text] = subject{host: m.Name()}
 		}
 	}
 }
 
-func (s *overall) addJobs(overview api.Overview, now time.Time) {
+func (s *Overall) addJobs(overview api.Overview, now time.Time) {
 	s.Jobs, s.Running = overview.Jobs, overview.Running
 	chained := make(map[string]bool)
 	for _, name := range overview.Chained {
 		chained[name] = true
 	}
-	zones := make(zoneCache)
+	zones := make(ZoneCache)
 	for _, j := range overview.Notable {
 		for _, list := range s.lists() {
-			item, found := s.itemFor(&j, zones.of(&j), list.kind, now)
+			item, found := s.itemFor(&j, zones.Of(&j), list.kind, now)
 			if !found {
 				continue
 			}

@@ -13,29 +13,29 @@ import (
 
 // This file shortens the text output of status for large clusters. The JSON output keeps one entry for each host.
 
-func isLarge(c *api.Cluster) bool { return max(len(c.Peers), len(c.Roster)) > manyMembers }
+func isLarge(c *api.Cluster) bool { return max(len(c.Peers), len(c.Roster)) > ManyMembers }
 
 // nodesText names the nodes of a small cluster. For a large cluster, it counts the nodes by status, and names only the
 // nodes that need attention.
 func nodesText(c *api.Cluster) string {
-	all := members(c)
+	all := Members(c)
 	if !isLarge(c) {
 		return strings.Join(lists.Map(all, memberSummary), ", ")
 	}
-	disagreeing := slices.DeleteFunc(slices.Clone(all), member.agrees)
+	disagreeing := slices.DeleteFunc(slices.Clone(all), Member.Agrees)
 	counts := []string{fmt.Sprint(len(all)-len(disagreeing), " in agreement")}
-	for _, same := range lists.Group(disagreeing, func(m member) string { return m.Status }) {
-		counts = append(counts, fmt.Sprintf("%d %s (%s)", len(same), same[0].Status, namesText(lists.Map(same, member.name), listedHosts)))
+	for _, same := range lists.Group(disagreeing, func(m Member) string { return m.Status }) {
+		counts = append(counts, fmt.Sprintf("%d %s (%s)", len(same), same[0].Status, Names(lists.Map(same, Member.Name), ListedHosts)))
 	}
-	return count(len(all), "node") + ": " + strings.Join(counts, ", ")
+	return Count(len(all), "node") + ": " + strings.Join(counts, ", ")
 }
 
 // drainTexts describes each drained node, or only names the nodes if a large cluster has many.
 func drainTexts(c *api.Cluster) []string {
-	if isLarge(c) && len(c.Drained) > fewHosts {
-		return []string{nodeListText(lists.Map(c.Drained, func(d api.Drain) string { return d.Node }))}
+	if isLarge(c) && len(c.Drained) > FewHosts {
+		return []string{NodeList(lists.Map(c.Drained, func(d api.Drain) string { return d.Node }))}
 	}
-	return lists.Map(c.Drained, func(d api.Drain) string { return drainText(c, d) })
+	return lists.Map(c.Drained, func(d api.Drain) string { return DrainText(c, d) })
 }
 
 // foldJobs returns the items for the list of jobs. It merges the items on the jobs that several hosts have under one
@@ -46,13 +46,13 @@ func foldJobs(items []statusItem) (folded []statusItem) {
 		shared bool
 	}
 	items = lists.Map(items, statusItem.splitByError)
-	crowded := len(items) > listedItems
+	crowded := len(items) > ListedItems
 	groups := lists.Group(items, func(n statusItem) key { return key{n.Job, n.Host == ""} })
-	if !crowded && !slices.ContainsFunc(groups, func(same []statusItem) bool { return len(same) > fewHosts }) {
+	if !crowded && !slices.ContainsFunc(groups, func(same []statusItem) bool { return len(same) > FewHosts }) {
 		return items
 	}
 	for _, same := range groups {
-		if len(same) > fewHosts || crowded && len(same) > 1 {
+		if len(same) > FewHosts || crowded && len(same) > 1 {
 			folded = append(folded, mergeByError(same))
 		} else {
 			folded = append(folded, same...)
@@ -86,7 +86,7 @@ func mergeByError(items []statusItem) statusItem {
 	}
 	rest := groups[listedErrors-1:]
 	last := mergeItems(slices.Concat(rest...))
-	last.text = count(len(rest), "other error") + ", such as " + last.text
+	last.text = Count(len(rest), "other error") + ", such as " + last.text
 	return withOtherErrors(append(lists.Map(groups[:listedErrors-1], mergeItems), last))
 }
 
@@ -107,8 +107,8 @@ func mergeItems(items []statusItem) statusItem {
 	others := lists.Map(items, func(n statusItem) string { return n.Host })
 	others = slices.DeleteFunc(others, func(host string) bool { return host == merged.Host })
 	merged.hosts = len(items)
-	merged.text = textIf(!strings.Contains(merged.text, merged.Host), "on "+merged.Host+": ") + merged.text
-	merged.text += "; also on " + namesText(others, fewHosts)
+	merged.text = If(!strings.Contains(merged.text, merged.Host), "on "+merged.Host+": ") + merged.text
+	merged.text += "; also on " + Names(others, FewHosts)
 	return merged
 }
 
@@ -121,7 +121,7 @@ type subject struct {
 }
 
 // fold merges the troubles or notes that say the same about many hosts of a large cluster.
-func (s *overall) fold(texts []string) (lines []string) {
+func (s *Overall) fold(texts []string) (lines []string) {
 	if !isLarge(s.Cluster) {
 		return texts
 	}
@@ -129,19 +129,19 @@ func (s *overall) fold(texts []string) (lines []string) {
 		subjects := lists.Map(same, func(text string) subject { return s.subjects[text] })
 		hosts := lists.Distinct(lists.Map(subjects, func(about subject) string { return about.host }))
 		switch {
-		case len(hosts) <= fewHosts:
+		case len(hosts) <= FewHosts:
 			lines = append(lines, same...)
 		case subjects[0].absent:
 			lines = append(lines, absenceText(hosts, subjects))
 		default:
-			lines = append(lines, same[0]+" Likewise for another "+nodeListText(hosts[1:])+".")
+			lines = append(lines, same[0]+" Likewise for another "+NodeList(hosts[1:])+".")
 		}
 	}
 	return lines
 }
 
 // topicOf returns the same result for texts that describe the same error on different hosts.
-func (s *overall) topicOf(text string) string {
+func (s *Overall) topicOf(text string) string {
 	switch about := s.subjects[text]; {
 	case about.absent:
 		return cmp.Or(s.absenceGroups[about.host], api.CodeMemberMissing)
@@ -159,7 +159,7 @@ func absenceText(hosts []string, subjects []subject) string {
 	for _, about := range subjects {
 		jobs = append(jobs, about.jobs...)
 	}
-	return join(" ", nodeListText(hosts)+" are not responding.",
-		textIf(len(jobs) > 0, "No other node takes over: "+namesText(lists.Distinct(jobs), listedHosts)+"."),
+	return Join(" ", NodeList(hosts)+" are not responding.",
+		If(len(jobs) > 0, "No other node takes over: "+Names(lists.Distinct(jobs), ListedHosts)+"."),
 		"Check their agents and the network. `yacron2 members` lists all of them, with their errors.")
 }

@@ -48,15 +48,15 @@ func TestStatusOfALargeCluster(t *testing.T) {
 		}
 	}
 	overview.Notable = append(overview.Notable, failingOn("zfs-backup", "web40", "exit code 2"))
-	env := map[string]string{envAddress: serve(t, map[string]any{
+	env := map[string]string{EnvAddress: serve(t, map[string]any{
 		"/cluster": a.cluster, "/node": a.node, "/config/status": a.config, "/problems": a.problems, "/overview": overview, "/ready": api.Health{OK: true},
 	})}
 
 	got := run(t, env, "status")
-	got.requireCode(t, exitTrouble)
+	got.requireCode(t, ExitTrouble)
 	golden(t, "status-large.txt", got.out)
 
-	whole := runJSON[overall](t, env, "status", exitTrouble)
+	whole := runJSON[Overall](t, env, "status", ExitTrouble)
 	assert.Len(t, whole.Failing, len(overview.Notable), "failing jobs in JSON")
 	assert.Len(t, whole.Troubles, 2*12+7, "troubles in JSON")
 }
@@ -78,7 +78,7 @@ func failingWith(host, line string) api.Condition {
 }
 
 func rowsOf(jobs ...api.Job) []string {
-	var s overall
+	var s Overall
 	s.addJobs(api.Overview{Notable: jobs}, noon)
 	return lists.Map(s.jobEntries(), func(e jobEntry) string { return e.jobs + " | " + strings.Join(e.causes, " | ") })
 }
@@ -117,7 +117,7 @@ func TestMissingVoterIsNotListedAmongTheWorkers(t *testing.T) {
 		peer.Status = api.PeerUnreachable
 		a.addProblem(api.CodeMemberMissing, string(peer.NodeName), "the node does not answer").Group = fmt.Sprint(peer.Worker)
 	}
-	env := map[string]string{envAddress: serve(t, map[string]any{
+	env := map[string]string{EnvAddress: serve(t, map[string]any{
 		"/cluster": a.cluster, "/node": a.node, "/config/status": a.config, "/problems": a.problems, "/overview": api.Overview{}, "/ready": api.Health{OK: true},
 	})}
 

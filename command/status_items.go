@@ -51,7 +51,7 @@ type itemList struct {
 	items *[]statusItem
 }
 
-func (l itemList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
+func (l itemList) label() string { return strings.ToLower(ConditionLabels[l.kind]) }
 
 // bySilence separates the silenced items from the others.
 func (l itemList) bySilence() (open, silenced []statusItem) {
@@ -66,7 +66,7 @@ func (l itemList) bySilence() (open, silenced []statusItem) {
 }
 
 // lists returns the lists in the order in which they are printed.
-func (s *overall) lists() []itemList {
+func (s *Overall) lists() []itemList {
 	return []itemList{
 		{api.ConditionStopped, &s.Stopped},
 		{api.ConditionFailing, &s.Failing},
@@ -81,18 +81,18 @@ func (s *overall) lists() []itemList {
 }
 
 // problems returns the items that affect the exit code.
-func (s *overall) problems() []statusItem {
+func (s *Overall) problems() []statusItem {
 	all := slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
 	return slices.DeleteFunc(all, func(n statusItem) bool { return !n.failsStatus })
 }
 
 // itemFor joins the conditions of one kind that a job has.
-func (s *overall) itemFor(j *api.Job, zone jobZone, kind string, now time.Time) (item statusItem, found bool) {
+func (s *Overall) itemFor(j *api.Job, zone JobZone, kind string, now time.Time) (item statusItem, found bool) {
 	var parts []statusItem
-	for _, c := range healthOf(j).Conditions {
+	for _, c := range HealthOf(j).Conditions {
 		if c.Kind == kind {
 			part := itemForCondition(j, &c, now)
-			part.text = zone.convert(conditionText(c, now, s.isAlone))
+			part.text = zone.Convert(ConditionText(c, now, s.isAlone))
 			parts = append(parts, part)
 		}
 	}
@@ -102,7 +102,7 @@ func (s *overall) itemFor(j *api.Job, zone jobZone, kind string, now time.Time) 
 	item = parts[0]
 	item.parts = parts
 	for _, part := range parts[1:] {
-		item.Detail = join("; ", item.Detail, part.Detail)
+		item.Detail = Join("; ", item.Detail, part.Detail)
 		item.Silenced = item.Silenced && part.Silenced
 		item.failsStatus = item.failsStatus || part.failsStatus
 	}
@@ -113,15 +113,15 @@ func itemForCondition(j *api.Job, c *api.Condition, now time.Time) statusItem {
 	return statusItem{
 		Job: j.Name, Host: j.Host, Detail: detailOf(*c, now), Command: c.Command,
 		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Failures: c.Failures, Since: c.Since, Silenced: c.Silenced,
-		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
+		repair: RepairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
 		advisesRepair: c.Remedy.Is(api.RemedyRepair),
 	}
 }
 
 // detailOf returns statusItem.Detail, whose wording programs may rely on.
 func detailOf(c api.Condition, now time.Time) string {
-	failures := textIf(c.Failures > 1, "; "+count(c.Failures, "failure")+" since "+instantText(c.Since))
-	return join(" ", ago(c.At.Time, now), c.Detail) + failures + prefixed("; ", blocksText(c))
+	failures := If(c.Failures > 1, "; "+Count(c.Failures, "failure")+" since "+Instant(c.Since))
+	return Join(" ", Ago(c.At.Time, now), c.Detail) + failures + Prefixed("; ", BlocksText(c))
 }
 
 // causes returns the lines below the name of the job: each condition, and the line of output that explains it.
@@ -135,7 +135,7 @@ func (n statusItem) causes() []string {
 
 func (n statusItem) jobOnHost() string {
 	if n.hosts > 0 {
-		return n.Job + " on " + count(n.hosts, "host")
+		return n.Job + " on " + Count(n.hosts, "host")
 	}
-	return n.Job + prefixed(" on ", n.Host)
+	return n.Job + Prefixed(" on ", n.Host)
 }

@@ -9,22 +9,22 @@ import (
 )
 
 // addPeriods adds the planned periods that begin within a week to the status.
-func (s *overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
+func (s *Overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
 	const week = 7 * 24 * time.Hour
 	s.Planned = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun || p.From.Sub(now) > week })
 }
 
 // printPeriods prints the table of "status".
 func printPeriods(e Env, periods []api.PlannedPeriod) {
-	rows := lists.Map(periods[:min(len(periods), listedItems)], func(p api.PlannedPeriod) []string {
-		return []string{periodSubject(&p), instantText(p.From), instantText(p.Until), p.By, p.Note}
+	rows := lists.Map(periods[:min(len(periods), ListedItems)], func(p api.PlannedPeriod) []string {
+		return []string{PeriodSubject(&p), Instant(p.From), Instant(p.Until), p.By, p.Note}
 	})
 	if left := len(periods) - len(rows); left > 0 {
-		rows = append(rows, []string{count(left, "more period"), "", "", "", "-format=json lists all of them"})
+		rows = append(rows, []string{Count(left, "more period"), "", "", "", "-format=json lists all of them"})
 	}
-	e.printSection([]string{"PLANNED", "FROM", "UNTIL", "BY", "NOTE"}, rows)
+	e.PrintSection([]string{"PLANNED", "FROM", "UNTIL", "BY", "NOTE"}, rows)
 }
 
 func silenceRow(s api.Silence) []string {
-	return []string{silenceSubject(s), instantText(s.Until), s.By, s.Note}
+	return []string{SilenceSubject(s), Instant(s.Until), s.By, s.Note}
 }

@@ -15,7 +15,7 @@ import (
 const peerCertificate = "node "
 
 // certificates returns those of the agent, and those that its peers have presented.
-func (s *overall) certificates() []api.Certificate {
+func (s *Overall) certificates() []api.Certificate {
 	list := slices.Clone(s.Node.Certificates)
 	for _, p := range s.Cluster.Peers {
 		if p.Status != api.PeerSelf && !p.CertificateExpires.IsZero() {
@@ -35,24 +35,24 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	if !cert.Expires.After(now) {
 		return "the certificate of " + name + " has expired"
 	}
-	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
+	return "the certificate of " + name + " expires in " + LeftText(cert.Expires.Sub(now))
 }
 
-func printStatus(c *command, s *overall) {
-	c.printf("%s\n\n", c.style().paint(headlineColours[s.State], s.headline()))
-	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
+func printStatus(c *Command, s *Overall) {
+	c.Printf("%s\n\n", c.Style().Paint(headlineColours[s.State], s.headline()))
+	Pairs(c.Stdout, s.summaryRows(c.Client.Address(), c.Now()))
 	printJobEntries(c.Env, s.jobEntries())
-	printRemovedRuns(c.Env, s.RemovedRuns, listedItems)
-	advise(c.Env, s.fold(s.Troubles))
-	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
-	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, lists.Map(s.Silences, silenceRow))
+	PrintRemovedRuns(c.Env, s.RemovedRuns, ListedItems)
+	PrintAdvice(c.Env, s.fold(s.Troubles))
+	PrintList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
+	c.PrintSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, lists.Map(s.Silences, silenceRow))
 	printPeriods(c.Env, s.Planned)
 	printRepairs(c, s)
 }
 
-var headlineColours = map[string]colour{stateOK: green, stateJobs: red, stateTrouble: red}
+var headlineColours = map[string]Colour{stateOK: Green, stateJobs: Red, stateTrouble: Red}
 
-func (s *overall) headline() string {
+func (s *Overall) headline() string {
 	switch {
 	case s.State == stateOK:
 		return "All is well."
@@ -65,7 +65,7 @@ func (s *overall) headline() string {
 }
 
 // summaryRows returns the labels and values above the list of jobs. The address stands for an agent without a name.
-func (s *overall) summaryRows(address string, now time.Time) [][2]string {
+func (s *Overall) summaryRows(address string, now time.Time) [][2]string {
 	var rows [][2]string
 	if !s.isAlone {
 		rows = append([][2]string{{"Asked", cmp.Or(s.Node.Name, address)}}, clusterRows(s.Cluster)...)
@@ -83,49 +83,49 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 	return rows
 }
 
-func (s *overall) jobCounts() string {
-	counts := []string{count(s.Jobs, "job"), textIf(s.Running > 0, fmt.Sprint(s.Running, " running"))}
+func (s *Overall) jobCounts() string {
+	counts := []string{Count(s.Jobs, "job"), If(s.Running > 0, fmt.Sprint(s.Running, " running"))}
 	for _, list := range s.lists() {
 		if n := len(*list.items); n > 0 {
 			_, silenced := list.bySilence()
-			remark := textIf(len(silenced) > 0, fmt.Sprintf(" (%d silenced)", len(silenced)))
+			remark := If(len(silenced) > 0, fmt.Sprintf(" (%d silenced)", len(silenced)))
 			counts = append(counts, fmt.Sprint(n, " ", list.label(), remark))
 		}
 	}
-	return join(", ", counts...)
+	return Join(", ", counts...)
 }
 
 // jobEntry is a line that names some jobs and their state, with the lines that explain the state.
 type jobEntry struct {
 	state, jobs string
-	colour      colour
+	colour      Colour
 	causes      []string
 }
 
-func (s *overall) jobEntries() (entries []jobEntry) {
+func (s *Overall) jobEntries() (entries []jobEntry) {
 	for _, list := range s.lists() {
 		open, silenced := list.bySilence()
-		entries = append(entries, entriesOf(list.label(), cmp.Or(stateColours[list.kind], yellow), foldJobs(open))...)
-		entries = append(entries, entriesOf(list.label()+silencedMark, "", foldJobs(silenced))...)
+		entries = append(entries, entriesOf(list.label(), cmp.Or(StateColours[list.kind], Yellow), foldJobs(open))...)
+		entries = append(entries, entriesOf(list.label()+SilencedMark, "", foldJobs(silenced))...)
 	}
 	return entries
 }
 
 func printJobEntries(e Env, entries []jobEntry) {
 	if len(entries) > 0 {
-		e.printf("\n")
+		e.Printf("\n")
 	}
 	for _, entry := range entries {
-		e.printf("%s  %s\n", e.style().paint(entry.colour, entry.state), plain(entry.jobs))
+		e.Printf("%s  %s\n", e.Style().Paint(entry.colour, entry.state), Plain(entry.jobs))
 		for _, cause := range entry.causes {
-			e.printf("%s%s\n", causeIndent, plain(cause))
+			e.Printf("%s%s\n", CauseIndent, Plain(cause))
 		}
 	}
 }
 
 func firstExpiryText(certs []api.Certificate, now time.Time) string {
 	first := slices.MinFunc(certs, func(a, b api.Certificate) int { return a.Expires.Compare(b.Expires.Time) })
-	return expiryText(first, now) + textIf(len(certs) > 1, " (the first to expire)")
+	return expiryText(first, now) + If(len(certs) > 1, " (the first to expire)")
 }
 
 func diskUsageText(node *api.Node) string {
@@ -140,12 +140,12 @@ func clusterRows(c *api.Cluster) [][2]string {
 	if !c.Enabled {
 		return [][2]string{{"Cluster", "not running"}}
 	}
-	rows := [][2]string{{"Quorum", quorumText(c)}, {"Leader", leaderText(c)}}
+	rows := [][2]string{{"Quorum", QuorumText(c)}, {"Leader", LeaderText(c)}}
 	if c.Lease == nil {
 		rows = append(rows, [2]string{"Nodes", nodesText(c)})
 	}
 	if c.Confined {
-		rows = append(rows, [2]string{"Confined", confinedHint})
+		rows = append(rows, [2]string{"Confined", ConfinedHint})
 	}
 	for _, text := range drainTexts(c) {
 		rows = append(rows, [2]string{"Drained", text})
@@ -154,20 +154,20 @@ func clusterRows(c *api.Cluster) [][2]string {
 }
 
 // memberSummary names a node, with its status if that needs attention.
-func memberSummary(m member) string {
-	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
+func memberSummary(m Member) string {
+	return m.Name() + If(!m.Agrees(), " ("+m.Status+")")
 }
 
 // entriesOf returns the entries for some items. If there are too many, jobs with the same error share an entry. The entries
 // of a job's other errors do not count, so that they displace no job.
-func entriesOf(state string, c colour, items []statusItem) (entries []jobEntry) {
+func entriesOf(state string, c Colour, items []statusItem) (entries []jobEntry) {
 	groups := lists.Map(items, func(n statusItem) []statusItem { return []statusItem{n} })
-	if len(items) > listedItems {
+	if len(items) > ListedItems {
 		groups = lists.Group(items, func(n statusItem) string { return n.text + n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
 	}
 	left := len(items)
-	for _, same := range groups[:min(len(groups), listedItems)] {
-		entries = append(entries, jobEntry{state, namesText(lists.Map(same, statusItem.jobOnHost), 2), c, same[0].causes()})
+	for _, same := range groups[:min(len(groups), ListedItems)] {
+		entries = append(entries, jobEntry{state, Names(lists.Map(same, statusItem.jobOnHost), 2), c, same[0].causes()})
 		for _, n := range same {
 			entries = append(entries, entriesOf(state, c, n.otherErrors)...)
 		}

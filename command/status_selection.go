@@ -8,15 +8,15 @@ import (
 )
 
 // narrowStatus removes what concerns only other jobs than the selected ones.
-func narrowStatus(ctx context.Context, c *command, s *overall, overview *api.Overview) error {
-	if c.selection.IsAll() {
+func narrowStatus(ctx context.Context, c *Command, s *Overall, overview *api.Overview) error {
+	if c.Selection.IsAll() {
 		return nil
 	}
-	jobs, err := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Labels: c.labels(), Brief: true})
+	jobs, err := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Labels: c.Labels(), Brief: true})
 	if err != nil {
 		return err
 	}
-	isOther := func(j api.Job) bool { return !c.selects(j) }
+	isOther := func(j api.Job) bool { return !c.Selects(j) }
 	s.selected = slices.DeleteFunc(jobs, isOther)
 	causes := blockingJobs(slices.DeleteFunc(slices.Clone(overview.Notable), isOther))
 	overview.Notable = slices.DeleteFunc(overview.Notable, func(j api.Job) bool { return isOther(j) && !causes[j.Name] })
@@ -28,12 +28,12 @@ func narrowStatus(ctx context.Context, c *command, s *overall, overview *api.Ove
 	}
 
 	coversNone := func(pattern string, labels api.Labels) bool { // Without a pattern, a silence is about a host.
-		target := targetOf(pattern, labels)
+		target := TargetOf(pattern, labels)
 		return pattern != "" && !slices.ContainsFunc(s.selected, func(j api.Job) bool { return target.Matches(j.Name, j.Labels) })
 	}
 	s.Silences = slices.DeleteFunc(s.Silences, func(silence api.Silence) bool { return coversNone(silence.Match, silence.Labels) })
 	s.Planned = slices.DeleteFunc(s.Planned, func(p api.PlannedPeriod) bool { return coversNone(p.Job+p.Match, p.Labels) })
-	s.RemovedRuns = slices.DeleteFunc(s.RemovedRuns, func(r api.RemovedRun) bool { return !c.selectsRemoved(r) })
+	s.RemovedRuns = slices.DeleteFunc(s.RemovedRuns, func(r api.RemovedRun) bool { return !c.SelectsRemoved(r) })
 	return nil
 }
 
@@ -41,7 +41,7 @@ func narrowStatus(ctx context.Context, c *command, s *overall, overview *api.Ove
 func blockingJobs(steps []api.Job) map[string]bool {
 	names := make(map[string]bool)
 	for i := range steps {
-		for _, condition := range healthOf(&steps[i]).Conditions {
+		for _, condition := range HealthOf(&steps[i]).Conditions {
 			if condition.Kind == api.ConditionBlocked {
 				names[condition.BlockedBy] = true
 			}

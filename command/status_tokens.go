@@ -13,7 +13,7 @@ import (
 
 // noteTokens adds a note for each reusable token that expires soon. Such a token is usually part of a machine image or a
 // provisioning script, which stops working when the token expires. It returns the problems that the notes do not cover.
-func (s *overall) noteTokens(ctx context.Context, client *api.Client, problems []api.OpenProblem, now time.Time) []api.OpenProblem {
+func (s *Overall) noteTokens(ctx context.Context, client *api.Client, problems []api.OpenProblem, now time.Time) []api.OpenProblem {
 	if len(s.Cluster.Roster) == 0 || s.Cluster.Confined {
 		return problems
 	}
@@ -21,7 +21,7 @@ func (s *overall) noteTokens(ctx context.Context, client *api.Client, problems [
 	for _, i := range invitations {
 		if left := i.Expires.Sub(now); i.Reusable && left > 0 && left <= health.TokenWarningPeriod {
 			s.Notes = append(s.Notes, fmt.Sprintf("the reusable token for %s expires in %s; to replace it: yacron2 cluster invite %s -ttl 30d %s",
-				i.Name, leftText(left), invitationOptions(i), shell.Join(i.Name)))
+				i.Name, LeftText(left), InvitationOptions(i), shell.Join(i.Name)))
 			key := health.ExpiringToken(i.Name, i.Expires.Time, now).Key
 			problems = slices.DeleteFunc(problems, func(p api.OpenProblem) bool { return p.Key == key })
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // addTroubles asks for what is wrong with the cluster, the connected agent and the other nodes.
-func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.Time) error {
+func (s *Overall) addTroubles(ctx context.Context, client *api.Client, now time.Time) error {
 	node, nodeErr := client.Node(ctx)
 	problems, problemsErr := client.Problems(ctx, api.KindTrouble)
 	ready, readyErr := client.Ready(ctx)
@@ -53,10 +53,10 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 
 // noteWarnings shows the problems that stop no job as notes, which do not affect the exit code. It returns the other
 // problems.
-func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenProblem) {
+func (s *Overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenProblem) {
 	for _, p := range problems {
 		if health.IsWarning(p.Code) {
-			note := join(" ", p.Cause, p.Repair) + textIf(p.Silenced, silencedMark)
+			note := Join(" ", p.Cause, p.Repair) + If(p.Silenced, SilencedMark)
 			s.Notes = append(s.Notes, note)
 			s.subjects[note] = subject{host: p.Node, group: p.Group}
 		} else {
@@ -66,14 +66,14 @@ func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenPro
 	return others
 }
 
-func (s *overall) isSilenced(host string) bool {
+func (s *Overall) isSilenced(host string) bool {
 	return health.Silences{Active: s.Silences}.CoverHost(host)
 }
 
 // trouble adds a problem of a host, or with "" of the cluster. It ignores an empty or repeated text.
-func (s *overall) trouble(host, text string) { s.troubleOf(subject{host: host}, text) }
+func (s *Overall) trouble(host, text string) { s.troubleOf(subject{host: host}, text) }
 
-func (s *overall) troubleOf(about subject, text string) {
+func (s *Overall) troubleOf(about subject, text string) {
 	list := &s.Troubles
 	if s.isSilenced(about.host) {
 		list = &s.SilencedTroubles
@@ -86,7 +86,7 @@ func (s *overall) troubleOf(about subject, text string) {
 
 // addMaskedTroubles keeps the silence of a host from hiding a problem of the whole cluster, which the host may have
 // listed among its own.
-func (s *overall) addMaskedTroubles(problems []api.OpenProblem) {
+func (s *Overall) addMaskedTroubles(problems []api.OpenProblem) {
 	if len(s.Troubles) > 0 || len(s.SilencedTroubles) == 0 {
 		return
 	}
@@ -98,10 +98,10 @@ func (s *overall) addMaskedTroubles(problems []api.OpenProblem) {
 }
 
 // addFailedReloads omits silenced nodes, because their own reports describe the failure too.
-func (s *overall) addFailedReloads(nodes []string) {
+func (s *Overall) addFailedReloads(nodes []string) {
 	nodes = slices.DeleteFunc(nodes, s.isSilenced)
 	if len(nodes) > 0 {
-		s.trouble("", "The last reload failed on "+namesText(nodes, manyMembers)+". Run `yacron2 reload` there to see the errors.")
+		s.trouble("", "The last reload failed on "+Names(nodes, ManyMembers)+". Run `yacron2 reload` there to see the errors.")
 	}
 }
 
@@ -110,10 +110,10 @@ func certificateHost(cert api.Certificate, connected string) string {
 	if peer, ok := strings.CutPrefix(cert.Use, peerCertificate); ok {
 		return peer
 	}
-	return textIf(cert.Use != "cluster_ca", connected)
+	return If(cert.Use != "cluster_ca", connected)
 }
 
-func (s *overall) addExpiries(connected string, now time.Time) {
+func (s *Overall) addExpiries(connected string, now time.Time) {
 	for _, cert := range s.certificates() {
 		amongClusterTroubles := cert.Use == "cluster" && len(s.Cluster.Troubles) > 0
 		if now.After(cert.RenewAt.Time) && !amongClusterTroubles {
@@ -140,21 +140,21 @@ var onlyInProblems = []string{health.CodeSignal, health.CodeUnconfirmed, health.
 func hostTroubleText(p api.OpenProblem, connected string) string {
 	switch {
 	case p.Code == api.CodeMemberMissing && len(p.Jobs) > 0:
-		return "While " + p.Node + " does not answer, no other node takes over: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
+		return "While " + p.Node + " does not answer, no other node takes over: " + Names(p.Jobs, ListedHosts) + ". " + p.Repair
 	case p.Code == health.CodeNoQuorum && len(p.Jobs) > 0:
-		return "Stopped without a majority: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
+		return "Stopped without a majority: " + Names(p.Jobs, ListedHosts) + ". " + p.Repair
 	case p.Code == health.CodeSecondCluster:
 		return p.Cause + ". " + p.Repair
 	case p.Code == health.CodeAlertsDiffer:
-		return join(" ", p.Cause, p.Repair)
+		return Join(" ", p.Cause, p.Repair)
 	case p.SelfReported && (p.Node != connected || slices.Contains(onlyInProblems, p.Code)):
-		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
+		return Join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}
 	return ""
 }
 
 // addClusterTroubles adds the result of health.Advise, or a general description of problems that it does not cover.
-func (s *overall) addClusterTroubles(stuck []string) {
+func (s *Overall) addClusterTroubles(stuck []string) {
 	c := s.Cluster
 	for _, t := range health.Advise(c, stuck) {
 		s.troubleOf(subject{host: t.Host, absent: t.Unreachable}, t.Text)
@@ -167,7 +167,7 @@ func (s *overall) addClusterTroubles(stuck []string) {
 		s.trouble("", "This agent's cluster is not running: "+c.Error+".")
 	case len(s.Troubles) > 0 || !c.Enabled:
 	case c.Conflict:
-		s.trouble("", "Leader jobs do not run: "+strings.Join(conflicts(c), "; ")+".")
+		s.trouble("", "Leader jobs do not run: "+strings.Join(Conflicts(c), "; ")+".")
 	case c.ElectLeader && c.Distribution != api.Spread && c.Leader == "":
 		s.trouble("", "There is no leader, so Leader jobs do not run. An election takes some seconds.")
 	case slices.ContainsFunc(health.JudgedPeers(c), disagrees):

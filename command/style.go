@@ -6,54 +6,55 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// style is what a terminal adds to the output: colours, fitting and short IDs. The zero style is that of a pipe or a file.
-type style struct {
+// Style is what a terminal adds to the output: colours, fitting and short IDs. The zero style is that of a pipe or a file.
+type Style struct {
 	isTerminal bool
 	hasColours bool
 	width      int // in characters; 0 for no limit
 }
 
-// style returns the style of the standard output.
-func (e *Env) style() style {
+// Style returns the style of the standard output.
+func (e *Env) Style() Style {
 	if !e.Terminal(e.Stdout) {
-		return style{}
+		return Style{}
 	}
 	term := e.Getenv("TERM") // The consoles of Windows do not set it, and may not know the sequences.
-	s := style{isTerminal: true, hasColours: term != "" && term != "dumb" && e.Getenv("NO_COLOR") == ""}
+	s := Style{isTerminal: true, hasColours: term != "" && term != "dumb" && e.Getenv("NO_COLOR") == ""}
 	if e.Width != nil {
 		s.width = e.Width()
 	}
 	return s
 }
 
-// causeIndent begins a line that explains the line above it.
-const causeIndent = "  "
+// CauseIndent begins a line that explains the line above it.
+const CauseIndent = "  "
 
-// colour is the parameter of an ANSI sequence, or "" for no colour.
-type colour string
+// Colour is the parameter of an ANSI sequence, or "" for no colour.
+type Colour string
 
+// The colours of states and headlines.
 const (
-	red    colour = "31"
-	green  colour = "32"
-	yellow colour = "33"
-	cyan   colour = "36"
+	Red    Colour = "31"
+	Green  Colour = "32"
+	Yellow Colour = "33"
+	cyan   Colour = "36"
 )
 
-// stateColours has the colour of each word with which the description of a state can begin.
-var stateColours = map[string]colour{
-	api.OutcomeSuccess: green, "succeeded": green, "ok": green, api.PeerAgreed: green,
+// StateColours has the colour of each word with which the description of a state can begin.
+var StateColours = map[string]Colour{
+	api.OutcomeSuccess: Green, "succeeded": Green, "ok": Green, api.PeerAgreed: Green,
 
-	api.OutcomeFailure: red, "failed": red, api.OutcomeLost: red, api.PeerUnreachable: red,
-	api.ConditionFailing: red, api.ConditionStopped: red, api.ConditionMissed: red, api.ConditionOverdue: red,
+	api.OutcomeFailure: Red, "failed": Red, api.OutcomeLost: Red, api.PeerUnreachable: Red,
+	api.ConditionFailing: Red, api.ConditionStopped: Red, api.ConditionMissed: Red, api.ConditionOverdue: Red,
 
-	api.OutcomeCancelled: yellow, api.OutcomeNotYet: yellow, "skipped": yellow, api.PeerDrifted: yellow,
-	api.ConditionPaused: yellow, api.ConditionWaiting: yellow, api.ConditionBlocked: yellow, api.ConditionLongRunning: yellow,
+	api.OutcomeCancelled: Yellow, api.OutcomeNotYet: Yellow, "skipped": Yellow, api.PeerDrifted: Yellow,
+	api.ConditionPaused: Yellow, api.ConditionWaiting: Yellow, api.ConditionBlocked: Yellow, api.ConditionLongRunning: Yellow,
 
 	api.RecordRunning: cyan,
 }
 
-// paint colours a text, which must not contain control sequences.
-func (s style) paint(c colour, text string) string {
+// Paint colours a text, which must not contain control sequences.
+func (s Style) Paint(c Colour, text string) string {
 	if !s.hasColours || c == "" {
 		return text
 	}
@@ -61,18 +62,18 @@ func (s style) paint(c colour, text string) string {
 }
 
 // state colours a text that begins with the name of a state.
-func (s style) state(text string) string {
+func (s Style) state(text string) string {
 	word, _, _ := strings.Cut(text, " ")
-	return s.paint(stateColours[strings.TrimRight(word, ",:;")], text)
+	return s.Paint(StateColours[strings.TrimRight(word, ",:;")], text)
 }
 
-// runID returns the ID of a run, or its short form on a terminal.
-func (s style) runID(id string) string {
+// RunID returns the ID of a run, or its short form on a terminal.
+func (s Style) RunID(id string) string {
 	if !s.isTerminal {
 		return id
 	}
-	return id[max(0, len(id)-shortIDLength):]
+	return id[max(0, len(id)-ShortIDLength):]
 }
 
-// shortIDLength is the number of digits in a short run ID. They are the last digits, because the first ones encode the time.
-const shortIDLength = 8
+// ShortIDLength is the number of digits in a short run ID. They are the last digits, because the first ones encode the time.
+const ShortIDLength = 8

@@ -63,17 +63,17 @@ var commandAdvice = map[string]string{
 const crontabAdvice = "crontabs need no conversion: yacron2 validate FILE checks one, and yacron2 agent FILE runs it"
 
 // unknownCommand returns the error for an unknown first word of the command line.
-func unknownCommand(all []*command, name string) error {
+func unknownCommand(all []*Command, name string) error {
 	if advice := commandAdvice[name]; advice != "" {
-		return usagef("unknown command %q", name).withHint("%s", advice)
+		return Usagef("unknown command %q", name).WithHint("%s", advice)
 	}
-	return usagef("unknown command %q%s", name, suggestCommand(all, "", name))
+	return Usagef("unknown command %q%s", name, suggestCommand(all, "", name))
 }
 
 // suggestCommand returns a suggestion for an unknown word after a group of commands, or "". The group is "" for the
 // first word of the command line.
-func suggestCommand(all []*command, group, word string) string {
-	prefix := textIf(group != "", group+" ")
+func suggestCommand(all []*Command, group, word string) string {
+	prefix := If(group != "", group+" ")
 	meant := likelyCommands(all, prefix, word)
 	var inGroup []string
 	for _, name := range meant {
@@ -84,20 +84,20 @@ func suggestCommand(all []*command, group, word string) string {
 		}
 	}
 	if len(inGroup) > 0 {
-		return suggestion(inGroup...)
+		return Suggestion(inGroup...)
 	}
-	return suggestion(lists.Map(meant, func(name string) string { return "yacron2 " + name })...)
+	return Suggestion(lists.Map(meant, func(name string) string { return "yacron2 " + name })...)
 }
 
 // likelyCommands returns the full names of the commands that prefix+word may stand for. It tries the known guesses,
 // then the same word in other groups, and then misspellings.
-func likelyCommands(all []*command, prefix, word string) []string {
+func likelyCommands(all []*Command, prefix, word string) []string {
 	var siblings []string
 	byLastWord := map[string][]string{}
 	for _, c := range all {
-		last := c.name[strings.LastIndex(c.name, " ")+1:]
-		byLastWord[last] = append(byLastWord[last], c.name)
-		if c.name == prefix+last || prefix == "job " && jobAliases[c.name] != "" {
+		last := c.Name[strings.LastIndex(c.Name, " ")+1:]
+		byLastWord[last] = append(byLastWord[last], c.Name)
+		if c.Name == prefix+last || prefix == "job " && jobAliases[c.Name] != "" {
 			siblings = append(siblings, last)
 		}
 	}
@@ -106,7 +106,7 @@ func likelyCommands(all []*command, prefix, word string) []string {
 			return meant
 		}
 	}
-	if near := nearest(word, siblings); near != "" {
+	if near := Nearest(word, siblings); near != "" {
 		return []string{prefix + near}
 	}
 	return nil
@@ -116,10 +116,10 @@ func likelyCommands(all []*command, prefix, word string) []string {
 func misplacedOption(option string) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(option, "-"), "=")
 	example := "COMMAND [options]"
-	if guesses := optionGuesses[name]; len(guesses) > 0 {
+	if guesses := OptionGuesses[name]; len(guesses) > 0 {
 		example = "COMMAND -" + guesses[0]
 	}
-	return usagef("unknown option %s before a command", option).
-		withHint("options come after the command: yacron2 %s", example).
-		withHint("yacron2 help all lists the commands")
+	return Usagef("unknown option %s before a command", option).
+		WithHint("options come after the command: yacron2 %s", example).
+		WithHint("yacron2 help all lists the commands")
 }

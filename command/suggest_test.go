@@ -35,14 +35,14 @@ func TestSuggestions(t *testing.T) {
 		"version -json":                "unknown option -json\n",
 	} {
 		t.Run(line, func(t *testing.T) {
-			run(t, nil, strings.Fields(line)...).expect(t, exitMisuse, nil, []string{want})
+			run(t, nil, strings.Fields(line)...).expect(t, ExitMisuse, nil, []string{want})
 		})
 	}
 }
 
 func TestGuessesLeadToExistingNames(t *testing.T) {
 	all := commands(ProcessEnv())
-	names := lists.Map(all, func(c *command) string { return c.name })
+	names := lists.Map(all, func(c *Command) string { return c.Name })
 	for guess, meant := range commandGuesses {
 		if slices.Contains(names, guess) {
 			t.Errorf("the guess %q is a command", guess)
@@ -53,10 +53,10 @@ func TestGuessesLeadToExistingNames(t *testing.T) {
 			}
 		}
 	}
-	for guess, meant := range optionGuesses {
+	for guess, meant := range OptionGuesses {
 		for _, option := range meant {
 			name, _, _ := strings.Cut(option, "=")
-			if !slices.ContainsFunc(all, func(c *command) bool { return c.flags.Lookup(name) != nil }) {
+			if !slices.ContainsFunc(all, func(c *Command) bool { return c.Flags.Lookup(name) != nil }) {
 				t.Errorf("-%s leads to the unknown option -%s", guess, name)
 			}
 		}

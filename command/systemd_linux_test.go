@@ -25,5 +25,5 @@ func TestAgentNotifiesWithoutDescriptors(t *testing.T) {
 	if message := next(); message != stateStopping {
 		t.Errorf("got %q", message)
 	}
-	p.exits(exitOK)
+	p.exits(ExitOK)
 }

@@ -87,7 +87,7 @@ func TestAgentUnderSystemd(t *testing.T) {
 			t.Fatalf("got %q", message)
 		}
 	}
-	p.exits(exitOK)
+	p.exits(ExitOK)
 }
 
 func TestAgentWithMissingNotifySocket(t *testing.T) {
@@ -95,7 +95,7 @@ func TestAgentWithMissingNotifySocket(t *testing.T) {
 	p := startWith(t, []string{"NOTIFY_SOCKET=/does/not/exist"}, "agent", "-config-dir", dir)
 	p.await("cannot notify systemd: NOTIFY_SOCKET: ")
 	p.signal(syscall.SIGTERM)
-	p.exits(exitOK)
+	p.exits(ExitOK)
 }
 
 // A supervisor that has stopped reading does not keep the agent from stopping.
@@ -116,7 +116,7 @@ func TestAgentWithFullNotifySocket(t *testing.T) {
 		_ = syscall.Close(fd)
 	}
 	p.signal(syscall.SIGTERM)
-	p.exits(exitOK)
+	p.exits(ExitOK)
 }
 
 // The watchdog is on if its limit is valid and meant for this process.

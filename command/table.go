@@ -34,38 +34,38 @@ const (
 	maxExcess = 30
 )
 
-// table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
+// Table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
 // if all its cells are empty.
-func (e *Env) table(header []string, rows [][]string, optional ...string) {
-	t := newTable(e.style(), header)
+func (e *Env) Table(header []string, rows [][]string, optional ...string) {
+	t := NewTable(e.Style(), header)
 	t.columns = slices.DeleteFunc(t.columns, func(c *column) bool {
 		return slices.Contains(optional, c.name) && !slices.ContainsFunc(rows, func(row []string) bool { return row[c.index] != "" })
 	})
 	buffered := bufio.NewWriter(e.Stdout)
-	t.print(buffered, rows)
+	t.Print(buffered, rows)
 	_ = buffered.Flush()
 }
 
-// printSection prints a blank line and a table, unless there are no rows.
-func (e *Env) printSection(header []string, rows [][]string, optional ...string) {
+// PrintSection prints a blank line and a table, unless there are no rows.
+func (e *Env) PrintSection(header []string, rows [][]string, optional ...string) {
 	if len(rows) > 0 {
-		e.printf("\n")
-		e.table(header, rows, optional...)
+		e.Printf("\n")
+		e.Table(header, rows, optional...)
 	}
 }
 
-// printTable prints a table or, if there are no rows, the text none.
-func (e *Env) printTable(header []string, rows [][]string, none string) {
+// PrintTable prints a table or, if there are no rows, the text none.
+func (e *Env) PrintTable(header []string, rows [][]string, none string) {
 	if len(rows) == 0 {
-		e.printf("%s\n", none)
+		e.Printf("%s\n", none)
 	} else {
-		e.table(header, rows)
+		e.Table(header, rows)
 	}
 }
 
-// table is the layout of a table whose rows may arrive in several parts.
-type table struct {
-	style    style
+// Table is the layout of a table whose rows may arrive in several parts.
+type Table struct {
+	Style    Style
 	header   []string
 	columns  []*column // those that are shown
 	hasBegun bool
@@ -78,9 +78,9 @@ type column struct {
 	isCut bool
 }
 
-// newTable returns a table with a header. leastWidths may reserve room in the first columns.
-func newTable(s style, header []string, leastWidths ...int) *table {
-	t := &table{style: s, header: header}
+// NewTable returns a table with a header. leastWidths may reserve room in the first columns.
+func NewTable(s Style, header []string, leastWidths ...int) *Table {
+	t := &Table{Style: s, header: header}
 	for i, name := range header {
 		t.columns = append(t.columns, &column{name: name, index: i})
 	}
@@ -90,15 +90,15 @@ func newTable(s style, header []string, leastWidths ...int) *table {
 	return t
 }
 
-// print writes some rows. The first call also writes the header, and fits the table to the terminal.
-func (t *table) print(w io.Writer, rows [][]string) {
+// Print writes some rows. The first call also writes the header, and fits the table to the terminal.
+func (t *Table) Print(w io.Writer, rows [][]string) {
 	if !t.hasBegun {
 		rows = append([][]string{t.header}, rows...)
 	}
 	rows = lists.Map(rows, func(row []string) []string {
-		return lists.Map(row, func(cell string) string { return cmp.Or(plain(cell), "-") })
+		return lists.Map(row, func(cell string) string { return cmp.Or(Plain(cell), "-") })
 	})
-	isFitted := !t.hasBegun && t.style.width > 0
+	isFitted := !t.hasBegun && t.Style.width > 0
 	for _, c := range t.columns {
 		c.widen(rows, isFitted)
 	}
@@ -140,8 +140,8 @@ func (c *column) spare(width int) int {
 
 // excess returns by how many characters the table is wider than the terminal, and how many of them it saves to cut the
 // columns to a width.
-func (t *table) excess(width int) (excess, spare int) {
-	excess = len(columnGap)*(len(t.columns)-1) - t.style.width
+func (t *Table) excess(width int) (excess, spare int) {
+	excess = len(columnGap)*(len(t.columns)-1) - t.Style.width
 	for _, c := range t.columns {
 		if slices.Contains(proseColumns, c.name) {
 			excess += len(c.name)
@@ -153,7 +153,7 @@ func (t *table) excess(width int) (excess, spare int) {
 	return excess, spare
 }
 
-func (t *table) omitMinorColumns() {
+func (t *Table) omitMinorColumns() {
 	for _, name := range minorColumns {
 		if excess, spare := t.excess(readableWidth); excess > spare {
 			t.columns = slices.DeleteFunc(t.columns, func(c *column) bool { return c.name == name })
@@ -162,7 +162,7 @@ func (t *table) omitMinorColumns() {
 }
 
 // cutColumns narrows the widest columns until the table fits, as far as they allow it.
-func (t *table) cutColumns() {
+func (t *Table) cutColumns() {
 	excess, spare := t.excess(leastWidth)
 	for range min(excess, spare) {
 		widest := slices.MaxFunc(t.columns, func(a, b *column) int { return cmp.Compare(a.spare(leastWidth), b.spare(leastWidth)) })
@@ -172,7 +172,7 @@ func (t *table) cutColumns() {
 }
 
 // line formats a row. A cell that is too long for its column shifts only the rest of its own row.
-func (t *table) line(row []string) string {
+func (t *Table) line(row []string) string {
 	line, length := "", 0
 	for i, c := range t.columns {
 		cell := row[c.index]
@@ -181,16 +181,16 @@ func (t *table) line(row []string) string {
 		}
 		cellLength := utf8.RuneCountInString(cell)
 		if slices.Contains(stateColumns, c.name) {
-			cell = t.style.state(cell)
+			cell = t.Style.state(cell)
 		}
-		switch fits := t.style.width == 0 || length+cellLength <= t.style.width; {
+		switch fits := t.Style.width == 0 || length+cellLength <= t.Style.width; {
 		case i < len(t.columns)-1:
 			line += cell + strings.Repeat(" ", max(0, c.width-cellLength)) + columnGap
 			length += max(c.width, cellLength) + len(columnGap)
 		case fits:
 			line += cell
 		default:
-			line = strings.TrimRight(line, " ") + textIf(cell != "-" && cell != c.name, "\n"+causeIndent+cell)
+			line = strings.TrimRight(line, " ") + If(cell != "-" && cell != c.name, "\n"+CauseIndent+cell)
 		}
 	}
 	return line + "\n"

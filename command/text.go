@@ -14,50 +14,50 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// pairs prints a name and a value per line, aligned.
-func pairs(w io.Writer, rows [][2]string) {
+// Pairs prints a name and a value per line, aligned.
+func Pairs(w io.Writer, rows [][2]string) {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		_, _ = fmt.Fprintf(tw, "%s\t%s\n", row[0], plain(row[1]))
+		_, _ = fmt.Fprintf(tw, "%s\t%s\n", row[0], Plain(row[1]))
 	}
 	_ = tw.Flush()
 }
 
-// labelledLines returns a row of pairs for each line of a text, with the label in the first. An empty text has none.
-func labelledLines(label, text string) (rows [][2]string) {
+// LabelledLines returns a row of Pairs for each line of a text, with the label in the first. An empty text has none.
+func LabelledLines(label, text string) (rows [][2]string) {
 	for line := range strings.Lines(text) {
-		rows = append(rows, [2]string{plain(label), strings.TrimSuffix(line, "\n")})
+		rows = append(rows, [2]string{Plain(label), strings.TrimSuffix(line, "\n")})
 		label = ""
 	}
 	return rows
 }
 
-// prefixed returns text after a prefix, or "" if text is empty.
-func prefixed[T ~string](prefix string, text T) string {
-	return textIf(text != "", prefix+string(text))
+// Prefixed returns text after a prefix, or "" if text is empty.
+func Prefixed[T ~string](prefix string, text T) string {
+	return If(text != "", prefix+string(text))
 }
 
-// textIf returns text if a condition holds, and otherwise "".
-func textIf(condition bool, text string) string {
+// If returns text if a condition holds, and otherwise "".
+func If(condition bool, text string) string {
 	if condition {
 		return text
 	}
 	return ""
 }
 
-// join joins the texts that are not empty.
-func join(separator string, texts ...string) string {
+// Join joins the texts that are not empty.
+func Join(separator string, texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
 }
 
-// plain returns text in one line with control sequences escaped: names and errors come from
+// Plain returns text in one line with control sequences escaped: names and errors come from
 // other machines.
-func plain(text string) string {
-	return escapeControls(strings.ReplaceAll(strings.ReplaceAll(text, "\n", " "), "\t", " "))
+func Plain(text string) string {
+	return EscapeControls(strings.ReplaceAll(strings.ReplaceAll(text, "\n", " "), "\t", " "))
 }
 
-// escapeControls escapes control sequences except tabs.
-func escapeControls(text string) string {
+// EscapeControls escapes control sequences except tabs.
+func EscapeControls(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return text
 	}
@@ -79,9 +79,9 @@ func unprintable(r rune) bool {
 	return r == unicode.ReplacementChar || !unicode.IsPrint(r) && !unicode.Is(unicode.Zs, r) && r != nonJoiner && r != joiner
 }
 
-// asciiControls escapes DEL and U+0080 to U+009F, which JSON allows in strings and terminals
+// ASCIIControls escapes DEL and U+0080 to U+009F, which JSON allows in strings and terminals
 // interpret.
-func asciiControls(data []byte) []byte {
+func ASCIIControls(data []byte) []byte {
 	var out []byte
 	for _, r := range string(data) {
 		if r >= 0x7f && unicode.IsControl(r) {
@@ -93,8 +93,8 @@ func asciiControls(data []byte) []byte {
 	return out
 }
 
-// ago says how long before now an instant was, truncated to the largest unit; "" for the zero instant.
-func ago(t, now time.Time) string {
+// Ago says how long before now an instant was, truncated to the largest unit; "" for the zero instant.
+func Ago(t, now time.Time) string {
 	switch d := now.Sub(t); {
 	case t.IsZero():
 		return ""
@@ -111,24 +111,24 @@ func ago(t, now time.Time) string {
 	}
 }
 
-// instantText writes an instant in UTC to the second, "" for none.
-func instantText(i api.Instant) string {
+// Instant writes an instant in UTC to the second, "" for none.
+func Instant(i api.Instant) string {
 	if i.IsZero() {
 		return ""
 	}
-	return i.UTC().Format(instantLayout)
+	return i.UTC().Format(InstantLayout)
 }
 
-// spanText formats a range of firings, or a single one.
-func spanText(first, last api.Instant) string {
+// Span formats a range of firings, or a single one.
+func Span(first, last api.Instant) string {
 	if first.IsZero() || first.Equal(last.Time) {
-		return instantText(last)
+		return Instant(last)
 	}
-	return instantText(first) + " to " + instantText(last)
+	return Instant(first) + " to " + Instant(last)
 }
 
-// secondsText formats an API duration for display; "" for none.
-func secondsText(seconds *float64) string {
+// Seconds formats an API duration for display; "" for none.
+func Seconds(seconds *float64) string {
 	if seconds == nil {
 		return ""
 	}
@@ -144,14 +144,14 @@ func secondsText(seconds *float64) string {
 	return d.String()
 }
 
-// count writes a number with its noun, in the plural unless it is one.
-func count(n int, noun string) string { return fmt.Sprintf("%d %s%s", n, noun, textIf(n != 1, "s")) }
+// Count writes a number with its noun, in the plural unless it is one.
+func Count(n int, noun string) string { return fmt.Sprintf("%d %s%s", n, noun, If(n != 1, "s")) }
 
-// instantLayout is the format of all times in texts. Every option that takes a time accepts it.
-const instantLayout = "2006-01-02 15:04:05Z07:00"
+// InstantLayout is the format of all times in texts. Every option that takes a time accepts it.
+const InstantLayout = "2006-01-02 15:04:05Z07:00"
 
-// optionWords returns the words of an option for a command line, or nothing if its value is "".
-func optionWords(name, value string) []string {
+// OptionWords returns the words of an option for a command line, or nothing if its value is "".
+func OptionWords(name, value string) []string {
 	if value == "" {
 		return nil
 	}

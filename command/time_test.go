@@ -12,7 +12,7 @@ func TestZeroTimeIsRefused(t *testing.T) {
 		"why j -at", "chain show j -at", "chain retry j -at", "chain approve j -at", "next -schedule=@daily -from",
 	} {
 		for _, at := range []string{"0001-01-01", "0001-01-01T00:00:00Z", "0000-12-31 23:00:00-01:00", "0001-01-01T00:00:00.000000001Z"} {
-			run(t, map[string]string{envAddress: nobody}, append(strings.Fields(line), at)...).expect(t, exitMisuse, nil, []string{"must be after the year 1"})
+			run(t, map[string]string{EnvAddress: nobody}, append(strings.Fields(line), at)...).expect(t, ExitMisuse, nil, []string{"must be after the year 1"})
 		}
 	}
 }

@@ -35,8 +35,8 @@ func (o *timeOption) Set(text string) error {
 }
 
 // acceptTimeWords wraps the options that take a TIME. They are in alphabetical order, so -from precedes -to and -until.
-func (c *command) acceptTimeWords() {
-	c.flags.VisitAll(func(option *flag.Flag) {
+func (c *Command) acceptTimeWords() {
+	c.Flags.VisitAll(func(option *flag.Flag) {
 		if placeholder, _ := flag.UnquoteUsage(option); placeholder == "TIME" {
 			wrapped := &timeOption{Value: option.Value, name: option.Name}
 			option.Value = wrapped
@@ -46,7 +46,7 @@ func (c *command) acceptTimeWords() {
 }
 
 // joinTimeWords joins a day with the time of day in the next argument, so that -from sat 22:00 needs no quotes.
-func (c *command) joinTimeWords(args []string) []string {
+func (c *Command) joinTimeWords(args []string) []string {
 	args = slices.Clone(args)
 	for i := 0; i+1 < len(args); i++ {
 		option, day, hasValue := strings.Cut(args[i], "=")
@@ -60,12 +60,12 @@ func (c *command) joinTimeWords(args []string) []string {
 	return args
 }
 
-func (c *command) isTimeOption(arg string) bool {
+func (c *Command) isTimeOption(arg string) bool {
 	return slices.ContainsFunc(c.timeOptions, func(o *timeOption) bool { return arg == "-"+o.name || arg == "--"+o.name })
 }
 
 // resolveTimeWords passes the meaning of the words to their options, and prints it.
-func (c *command) resolveTimeWords() error {
+func (c *Command) resolveTimeWords() error {
 	var start time.Time // of the period, if -from is in words
 	for _, o := range c.timeOptions {
 		if o.text == "" {
@@ -77,18 +77,18 @@ func (c *command) resolveTimeWords() error {
 		}
 		value, meaning := c.timeValue(o, at)
 		if err := o.Value.Set(value); err != nil {
-			return usagef("invalid value %q for -%s: %v", o.text, o.name, err)
+			return Usagef("invalid value %q for -%s: %v", o.text, o.name, err)
 		}
-		c.notef("-%s %s means %s", o.name, o.text, meaning)
+		c.Notef("-%s %s means %s", o.name, o.text, meaning)
 	}
 	return nil
 }
 
 // instantOf returns the instant that words name. A weekday that ends a future period follows its start, which may be zero.
-func (c *command) instantOf(words timetext.Words, start time.Time) time.Time {
+func (c *Command) instantOf(words timetext.Words, start time.Time) time.Time {
 	now := c.Now()
 	switch {
-	case !slices.Contains(lookingAhead, c.name):
+	case !slices.Contains(lookingAhead, c.Name):
 		return words.Last(now)
 	case start.IsZero():
 		return words.Next(now, now)
@@ -98,7 +98,7 @@ func (c *command) instantOf(words timetext.Words, start time.Time) time.Time {
 
 // timeValue returns an instant as the value for an option, and as a text for the user. A whole day is treated as the
 // option treats a date: -at selects the firing of that day, and a range includes the day.
-func (c *command) timeValue(o *timeOption, at time.Time) (value, meaning string) {
+func (c *Command) timeValue(o *timeOption, at time.Time) (value, meaning string) {
 	const layout = "Mon 2006-01-02 15:04:05Z07:00"
 	switch {
 	case !o.words.IsWholeDay:
@@ -106,7 +106,7 @@ func (c *command) timeValue(o *timeOption, at time.Time) (value, meaning string)
 		return at.Format(time.DateOnly), at.Format("Mon " + time.DateOnly)
 	case o.name == "to":
 		at = timetext.Bound{Time: at, IsDate: true}.Last(at.Location())
-	case c.name == "next": // Its -from excludes the instant itself.
+	case c.Name == "next": // Its -from excludes the instant itself.
 		return at.Add(-time.Nanosecond).Format(time.RFC3339Nano), at.Format(layout)
 	}
 	return at.Format(time.RFC3339Nano), at.Format(layout)

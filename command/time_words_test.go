@@ -24,7 +24,7 @@ func TestWordsInAPastPeriod(t *testing.T) {
 	} {
 		env, queries := serveRuns(t, someRuns())
 		r := runWithClock(inAuckland, env, append([]string{"runs"}, strings.Fields(options)...)...)
-		r.requireCode(t, exitOK)
+		r.requireCode(t, ExitOK)
 		query, err := url.ParseQuery(<-queries)
 		require.NoError(t, err)
 		assert.False(t, query.Has("job"), "whether %s selects a job", options)
@@ -38,9 +38,9 @@ func TestWordsInAPastPeriod(t *testing.T) {
 
 func TestWordsInAFuturePeriod(t *testing.T) {
 	runWithClock(inAuckland, nil, "next", "-schedule=@hourly", "-from=tomorrow", "-n=1").
-		expect(t, exitOK, []string{"Mon 2026-03-02 11:00:00"}, []string{"-from tomorrow means Tue 2026-03-03 00:00:00+13:00\n"})
+		expect(t, ExitOK, []string{"Mon 2026-03-02 11:00:00"}, []string{"-from tomorrow means Tue 2026-03-03 00:00:00+13:00\n"})
 
-	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": api.Cluster{}})}
+	env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": api.Cluster{}})}
 	r := runWithClock(inAuckland, env, "pause", "-all", "-until", "mon 06:00", "-from", "sat 22:00")
 	assert.Contains(t, r.err, "-from sat 22:00 means Sat 2026-03-07 22:00:00+13:00\n-until mon 06:00 means Mon 2026-03-09 06:00:00+13:00\n")
 }
@@ -50,17 +50,17 @@ func TestEveryTimeOptionAcceptsWords(t *testing.T) {
 	var notes strings.Builder
 	for _, c := range commands(testEnv(nil, io.Discard, &notes)) {
 		var options, args []string
-		c.flags.VisitAll(func(f *flag.Flag) {
+		c.Flags.VisitAll(func(f *flag.Flag) {
 			if placeholder, _ := flag.UnquoteUsage(f); placeholder == "TIME" {
 				options = append(options, f.Name)
 				args = append(args, "-"+f.Name, "yesterday 22:00")
 			}
 		})
 		notes.Reset()
-		err := c.parse(args) // It may fail afterwards, because the job is missing.
+		err := c.Parse(args) // It may fail afterwards, because the job is missing.
 		for _, name := range options {
 			found++
-			assert.Contains(t, notes.String(), "-"+name+" yesterday 22:00 means ", "%s -%s: %v", c.name, name, err)
+			assert.Contains(t, notes.String(), "-"+name+" yesterday 22:00 means ", "%s -%s: %v", c.Name, name, err)
 		}
 	}
 	assert.Positive(t, found, "options that take a time")

@@ -28,7 +28,7 @@ type certFlags struct {
 }
 
 // newCertFlags adds the options of certFlags. days is the default validity period.
-func newCertFlags(flags flagSet, days int) *certFlags {
+func newCertFlags(flags FlagSet, days int) *certFlags {
 	f := &certFlags{}
 	flags.IntVar(&f.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
 	flags.StringVar(&f.dir, "dir", ".", "`DIR` to write to, created if missing; the current one by default.")
@@ -44,7 +44,7 @@ const (
 // validity returns both ends of the validity that begins now.
 func (c *certFlags) validity(now time.Time) (notBefore, notAfter time.Time, err error) {
 	if c.days < 1 || c.days > maxDays {
-		err = usagef("-days=%d: must be 1 to %d", c.days, maxDays)
+		err = Usagef("-days=%d: must be 1 to %d", c.days, maxDays)
 	}
 	return now.Add(-clockSkew), now.AddDate(0, 0, c.days), err
 }
@@ -67,21 +67,22 @@ func (c *certFlags) write(pair *pki.Pair, stem string) (certFile, keyFile string
 	return certFile, keyFile, err
 }
 
-func tlsCACreateCommand(c *command) action {
-	c.describe("Create a certificate authority (CA)", "[options]", `
+// TLSCACreateCommand defines "yacron2 tls ca create".
+func TLSCACreateCommand(c *Command) Action {
+	c.Describe("Create a certificate authority (CA)", "[options]", `
 Creates a CA for one cluster. Copy ca.pem to every node. Keep ca-key.pem safe
 and off the nodes: anyone with this key can join the cluster.
 
 Then create the node certificates with yacron2 tls cert create.`)
-	name := c.flags.String("name", "yacron2 cluster CA", "Common `NAME` of the CA.")
-	options := newCertFlags(c.flags, 3650)
+	name := c.Flags.String("name", "yacron2 cluster CA", "Common `NAME` of the CA.")
+	options := newCertFlags(c.Flags, 3650)
 	return func(context.Context) error {
 		notBefore, notAfter, err := options.validity(c.Now())
 		switch {
 		case err != nil:
 			return err
 		case *name == "":
-			return usagef("-name must not be empty")
+			return Usagef("-name must not be empty")
 		}
 		ca, err := pki.NewCA(pki.CAOptions{CommonName: *name, NotBefore: notBefore, NotAfter: notAfter})
 		if err != nil {
@@ -91,12 +92,12 @@ Then create the node certificates with yacron2 tls cert create.`)
 		if err != nil {
 			return err
 		}
-		pairs(c.Stdout, [][2]string{
+		Pairs(c.Stdout, [][2]string{
 			{"Wrote " + certFile, "the CA certificate, for every node"},
 			{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
 		})
-		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create%s -name NODE -dns HOST\n",
-			notAfter.UTC().Format(time.DateOnly), textIf(options.dir != ".", " -dir "+shell.Join(options.dir)))
+		c.Printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create%s -name NODE -dns HOST\n",
+			notAfter.UTC().Format(time.DateOnly), If(options.dir != ".", " -dir "+shell.Join(options.dir)))
 		return nil
 	}
 }
@@ -106,17 +107,18 @@ var (
 	dnsNamePattern  = lazyregexp.New(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$`)
 )
 
-func tlsCertCreateCommand(c *command) action {
-	c.describe("Create a node certificate", "-name NODE [options]", `
+// TLSCertCreateCommand defines "yacron2 tls cert create".
+func TLSCertCreateCommand(c *Command) Action {
+	c.Describe("Create a node certificate", "-name NODE [options]", `
 Creates NODE.pem and NODE-key.pem, signed by the CA from yacron2 tls ca create.
 The certificate is valid for both client and server authentication.
 
 -dns or -ip must match the host that the other nodes list in cluster.peers.`)
 	var cert pki.CertOptions
-	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate. By default ca.pem in -dir, or else in the current directory.")
-	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in -dir, or else in the current directory.")
-	c.flags.StringVar(&cert.CommonName, "name", "", "Name of the `NODE` that gets the certificate, as in cluster.nodeName. Also used for the file names. Required.")
-	c.flags.commas("dns", "`HOST` name of this node, as the other nodes list it in cluster.peers. May be repeated. Without -dns and -ip, the node's name is used.", func(name string) error {
+	caFile := c.Flags.String("ca", "ca.pem", "`FILE` with the CA certificate. By default ca.pem in -dir, or else in the current directory.")
+	caKeyFile := c.Flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in -dir, or else in the current directory.")
+	c.Flags.StringVar(&cert.CommonName, "name", "", "Name of the `NODE` that gets the certificate, as in cluster.nodeName. Also used for the file names. Required.")
+	c.Flags.Commas("dns", "`HOST` name of this node, as the other nodes list it in cluster.peers. May be repeated. Without -dns and -ip, the node's name is used.", func(name string) error {
 		switch {
 		case net.ParseIP(name) != nil:
 			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
@@ -126,7 +128,7 @@ The certificate is valid for both client and server authentication.
 		cert.DNSNames = append(cert.DNSNames, name)
 		return nil
 	})
-	c.flags.commas("ip", "IP `ADDRESS` of this node, if the other nodes list it by address in cluster.peers. May be repeated.", func(text string) error {
+	c.Flags.Commas("ip", "IP `ADDRESS` of this node, if the other nodes list it by address in cluster.peers. May be repeated.", func(text string) error {
 		ip := net.ParseIP(text)
 		if ip == nil {
 			return errors.New("must be an IPv4 or IPv6 address without a port")
@@ -134,36 +136,36 @@ The certificate is valid for both client and server authentication.
 		cert.IPs = append(cert.IPs, ip)
 		return nil
 	})
-	useName := c.flags.String("for", "node", "Intended `USE` of the certificate, which selects the sample configuration to print: node (default) for a cluster, or https for the API.")
-	options := newCertFlags(c.flags, 365)
+	useName := c.Flags.String("for", "node", "Intended `USE` of the certificate, which selects the sample configuration to print: node (default) for a cluster, or https for the API.")
+	options := newCertFlags(c.Flags, 365)
 	return func(context.Context) (err error) {
 		use, known := certUses[*useName]
 		if !known {
-			return usagef("-for=%s: must be node or https", *useName)
+			return Usagef("-for=%s: must be node or https", *useName)
 		}
 		node, hosts := cert.CommonName, len(cert.DNSNames)+len(cert.IPs)
 		switch cert.NotBefore, cert.NotAfter, err = options.validity(c.Now()); {
 		case err != nil:
 			return err
 		case node == "":
-			return usagef("-name is required: the node's nodeName")
+			return Usagef("-name is required: the node's nodeName")
 		case len(node) > 128 || !nodeNamePattern().MatchString(node):
-			return usagef("-name=%s: use letters, digits, dots, dashes and underscores only", node)
+			return Usagef("-name=%s: use letters, digits, dots, dashes and underscores only", node)
 		case hosts == 0 && !dnsNamePattern().MatchString(node):
-			return usagef("-name=%s is not a host name: specify one with -dns or -ip", node)
+			return Usagef("-name=%s is not a host name: specify one with -dns or -ip", node)
 		case hosts == 0:
 			cert.DNSNames = []string{node}
 		}
 		// A directory for a node may have a copy of ca.pem, but never the key.
-		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.flags.given("ca") && !c.flags.given("key") {
+		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.Flags.Given("ca") && !c.Flags.Given("key") {
 			*caFile, *caKeyFile = filepath.Join(options.dir, *caFile), filepath.Join(options.dir, *caKeyFile)
 		}
-		ca, err := pki.LoadCA(*caFile, *caKeyFile, readPEM)
+		ca, err := pki.LoadCA(*caFile, *caKeyFile, ReadPEM)
 		if err != nil {
 			return err
 		}
 		if certFile, keyFile := options.paths(node); sameFile(certFile, *caFile, *caKeyFile) || sameFile(keyFile, *caFile, *caKeyFile) {
-			return failf("-name=%s would replace the files of the CA", node).withHint("choose another -name or -dir")
+			return Failf("-name=%s would replace the files of the CA", node).WithHint("choose another -name or -dir")
 		}
 		if end := ca.Certificate.NotAfter; cert.NotAfter.After(end) {
 			return fmt.Errorf("the CA expires on %s: use a smaller -days", end.UTC().Format(time.DateOnly))
@@ -176,17 +178,17 @@ The certificate is valid for both client and server authentication.
 		if err != nil {
 			return err
 		}
-		pairs(c.Stdout, [][2]string{
+		Pairs(c.Stdout, [][2]string{
 			{"Wrote " + certFile, "for " + strings.Join(certHosts(pair.Certificate), ", ")},
 			{"Wrote " + keyFile, "its private key, for this node only"},
 		})
-		c.printf("Valid until %s.\n\nIn this node's configuration:\n\n", cert.NotAfter.UTC().Format(time.DateOnly))
+		c.Printf("Valid until %s.\n\nIn this node's configuration:\n\n", cert.NotAfter.UTC().Format(time.DateOnly))
 		if use == pki.ServerUse {
-			c.printf("web:\n  tls:\n")
+			c.Printf("web:\n  tls:\n")
 		} else {
-			c.printf("cluster:\n  nodeName: %s\n  tls:\n    ca: %s\n", node, absolute(*caFile))
+			c.Printf("cluster:\n  nodeName: %s\n  tls:\n    ca: %s\n", node, absolute(*caFile))
 		}
-		c.printf("    cert: %s\n    key: %s\n", absolute(certFile), absolute(keyFile))
+		c.Printf("    cert: %s\n    key: %s\n", absolute(certFile), absolute(keyFile))
 		return nil
 	}
 }

@@ -34,8 +34,9 @@ type certChecks struct {
 	now   time.Time
 }
 
-func tlsInspectCommand(c *command) action {
-	c.describe("Show and check certificates", "[options] FILE...", `
+// TLSInspectCommand defines "yacron2 tls inspect".
+func TLSInspectCommand(c *Command) Action {
+	c.Describe("Show and check certificates", "[options] FILE...", `
 Shows the subject, hosts, validity and usage of certificates and keys in PEM
 files. Pass a node's CA, certificate and key together to check that they match.
 
@@ -44,29 +45,29 @@ authentication. Use -for=https to check a certificate for the API instead.
 
 Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`)
 	var checks certChecks
-	c.flags.IntVar(&checks.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
-	useName := c.flags.String("for", "node", "Intended `USE` of the certificate: node (default) for a cluster, or https for the API.")
-	c.flags.list(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
-	c.formatFlag()
+	c.Flags.IntVar(&checks.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
+	useName := c.Flags.String("for", "node", "Intended `USE` of the certificate: node (default) for a cluster, or https for the API.")
+	c.Flags.List(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
+	c.FormatFlag()
 	return func(context.Context) error {
 		use, known := certUses[*useName]
 		switch {
-		case len(c.args) == 0:
-			return usagef("at least one file is required")
+		case len(c.Args) == 0:
+			return Usagef("at least one file is required")
 		case !known:
-			return usagef("-for=%s: must be node or https", *useName)
+			return Usagef("-for=%s: must be node or https", *useName)
 		case checks.days < 0:
-			return usagef("-days=%d: must be 0 or more", checks.days)
+			return Usagef("-days=%d: must be 0 or more", checks.days)
 		}
 		checks.use, checks.now = use, c.Now()
-		found := checks.inspect(c.args)
-		failed := slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 })
-		return cmp.Or(c.show(found, nil, func() { printInspected(c.Env, found) }), failedIf(failed))
+		found := checks.inspect(c.Args)
+		failed := slices.ContainsFunc(found, func(item Inspected) bool { return len(item.Problems) > 0 })
+		return cmp.Or(c.Show(found, nil, func() { printInspected(c.Env, found) }), FailedIf(failed))
 	}
 }
 
-// inspected is one certificate or private key, and what is wrong with it.
-type inspected struct {
+// Inspected is one certificate or private key, and what is wrong with it.
+type Inspected struct {
 	File string `json:"file"`
 	Kind string `json:"kind"` // certificate, authority, key, or none for a file that cannot be read
 	Key  string `json:"key,omitempty"`
@@ -94,15 +95,15 @@ const (
 )
 
 // inspect reads the files and checks what they hold, alone and together.
-func (c *certChecks) inspect(files []string) []inspected {
-	found := []inspected{}
+func (c *certChecks) inspect(files []string) []Inspected {
+	found := []Inspected{}
 	bundles := make([]*pki.Bundle, len(files))
 	all := &pki.Bundle{} // of all files
 	var authorities []*x509.Certificate
 	for i, file := range files {
 		b, err := readBundle(file)
 		if err != nil {
-			found = append(found, inspected{File: file, Kind: kindNone, Problems: []string{err.Error()}})
+			found = append(found, Inspected{File: file, Kind: kindNone, Problems: []string{err.Error()}})
 			continue
 		}
 		bundles[i] = b
@@ -131,7 +132,7 @@ func (c *certChecks) inspect(files []string) []inspected {
 			found = append(found, item)
 		}
 		for _, key := range b.Keys {
-			item := inspected{File: files[i], Kind: kindKey, Key: keyText(key.Public()), Problems: keyProblems(files[i])}
+			item := Inspected{File: files[i], Kind: kindKey, Key: keyText(key.Public()), Problems: keyProblems(files[i])}
 			if len(all.Certificates) > 0 && !slices.ContainsFunc(all.Certificates, func(cert *x509.Certificate) bool { return pki.SameKey(key.Public(), cert.PublicKey) }) {
 				item.Problems = append(item.Problems, "no certificate matches the private key")
 			}
@@ -142,16 +143,16 @@ func (c *certChecks) inspect(files []string) []inspected {
 }
 
 // describe returns the fields of a certificate and its problems.
-func (c *certChecks) describe(cert *x509.Certificate) inspected {
+func (c *certChecks) describe(cert *x509.Certificate) Inspected {
 	sum := sha256.Sum256(cert.Raw)
-	item := inspected{
+	item := Inspected{
 		Kind: kindCertificate, Key: keyText(cert.PublicKey), Name: pki.Name(cert), Issuer: cmp.Or(cert.Issuer.CommonName, cert.Issuer.String()),
 		NotBefore: api.At(cert.NotBefore), NotAfter: api.At(cert.NotAfter), EndsIn: new(cert.NotAfter.Sub(c.now).Seconds()),
 		Fingerprint: hex.EncodeToString(sum[:]), Serial: api.NullString(cert.SerialNumber.Text(16)),
 		Problems: append([]string{}, pki.Check(cert, c.use, c.now)...), Hosts: certHosts(cert),
 	}
 	if left := cert.NotAfter.Sub(c.now); left > 0 && left.Hours() < 24*float64(c.days) {
-		item.Problems = append(item.Problems, "it expires in "+leftText(left))
+		item.Problems = append(item.Problems, "it expires in "+LeftText(left))
 	}
 	if cert.IsCA {
 		item.Kind = kindAuthority
@@ -175,27 +176,27 @@ func (c *certChecks) describe(cert *x509.Certificate) inspected {
 }
 
 // printInspected prints the certificates and keys, and then their problems.
-func printInspected(e Env, found []inspected) {
+func printInspected(e Env, found []Inspected) {
 	for i, item := range found {
 		if item.Kind != kindNone {
-			e.printf("%s%s\n", textIf(i > 0, "\n"), plain(item.File))
-			pairs(e.Stdout, item.rows(e.Now()))
+			e.Printf("%s%s\n", If(i > 0, "\n"), Plain(item.File))
+			Pairs(e.Stdout, item.rows(e.Now()))
 		}
 	}
 	for _, item := range found {
 		for _, problem := range item.Problems {
-			e.errorf("%s: %s", item.File, problem)
+			e.Errorf("%s: %s", item.File, problem)
 		}
 	}
 }
 
-func (item *inspected) rows(now time.Time) [][2]string {
+func (item *Inspected) rows(now time.Time) [][2]string {
 	if item.Kind == kindKey {
 		return [][2]string{{"  Private key", item.Key}}
 	}
 	end := "expired"
 	if *item.EndsIn > 0 {
-		end = "expires in " + leftText(item.NotAfter.Sub(now))
+		end = "expires in " + LeftText(item.NotAfter.Sub(now))
 	}
 	rows := [][2]string{{"  Authority", item.Name}, {"  Issued by", item.Issuer}}
 	if item.Kind == kindCertificate {
@@ -203,7 +204,7 @@ func (item *inspected) rows(now time.Time) [][2]string {
 		rows = append(rows, [2]string{"  Hosts", cmp.Or(strings.Join(item.Hosts, ", "), "none")})
 	}
 	return append(rows, [][2]string{
-		{"  Valid", instantText(item.NotBefore) + " to " + instantText(item.NotAfter) + ", " + end},
+		{"  Valid", Instant(item.NotBefore) + " to " + Instant(item.NotAfter) + ", " + end},
 		{"  Good for", cmp.Or(usableTexts[strings.Join(item.Usable, " ")], "neither a node nor an https listener")},
 		{"  Key", item.Key},
 		{"  SHA-256", item.Fingerprint},

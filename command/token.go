@@ -20,38 +20,39 @@ import (
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
-// newToken is the JSON output of token create.
-type newToken struct {
+// NewToken is the JSON output of token create.
+type NewToken struct {
 	Token string `json:"token"`
 	File  string `json:"file,omitempty"`
 	YAML  string `json:"yaml"`
 }
 
-func tokenCreateCommand(c *command) action {
-	c.describe("Create a token for the HTTP API", "[options]", `
+// TokenCreateCommand defines "yacron2 token create".
+func TokenCreateCommand(c *Command) Action {
+	c.Describe("Create a token for the HTTP API", "[options]", `
 Prints a new random token, and the lines that add it to the configuration. The
 token works once an agent has loaded these lines.`)
 	scopes := config.Scopes()
-	name := c.flags.String("name", "", "`NAME` of the token in logs and records. The default is the name of its scope.")
-	scope := c.flags.String("scope", string(config.ScopeRead), "`SCOPE` of the token: "+strings.Join(scopes, ", ")+". The default is read.")
-	file := c.flags.String("file", "", "Write the token to this new `FILE`, so that the configuration does not contain it.")
+	name := c.Flags.String("name", "", "`NAME` of the token in logs and records. The default is the name of its scope.")
+	scope := c.Flags.String("scope", string(config.ScopeRead), "`SCOPE` of the token: "+strings.Join(scopes, ", ")+". The default is read.")
+	file := c.Flags.String("file", "", "Write the token to this new `FILE`, so that the configuration does not contain it.")
 	var jobs []string
-	c.flags.commas("jobs", "Limit the token to the jobs that match these comma-separated `PATTERNS`, such as backup-*.", func(pattern string) error {
+	c.Flags.Commas("jobs", "Limit the token to the jobs that match these comma-separated `PATTERNS`, such as backup-*.", func(pattern string) error {
 		if jobs = append(jobs, strings.TrimSpace(pattern)); !isName(jobs[len(jobs)-1]) {
 			return errors.New("expected job names or patterns such as backup-*")
 		}
 		return nil
 	})
-	c.formatFlag()
+	c.FormatFlag()
 	return func(context.Context) (err error) {
 		*name = cmp.Or(*name, *scope)
 		switch {
 		case !slices.Contains(scopes, *scope):
-			return usagef("-scope=%s: must be one of %s", *scope, strings.Join(scopes, ", "))
+			return Usagef("-scope=%s: must be one of %s", *scope, strings.Join(scopes, ", "))
 		case !isName(*name):
-			return usagef("-name must be printable text")
+			return Usagef("-name must be printable text")
 		}
-		t := newToken{Token: "y2_" + rand.Text()} // the prefix lets scanners find a token that has leaked
+		t := NewToken{Token: "y2_" + rand.Text()} // the prefix lets scanners find a token that has leaked
 		source := "value: " + t.Token
 		if *file != "" {
 			if t.File, err = writeToken(*file, t.Token); err != nil {
@@ -63,9 +64,9 @@ token works once an agent has loaded these lines.`)
 		if len(jobs) > 0 {
 			t.YAML += "      jobs: [" + strings.Join(lists.Map(jobs, strconv.Quote), ", ") + "]\n"
 		}
-		return c.show(t, nil, func() {
-			c.printf("Token: %s\n\nAdd it to the web section on each node%s, and run yacron2 reload:\n\n%s\n", t.Token, textIf(t.File != "", ", with the file"), t.YAML)
-			c.printf("Once any token is configured, every client must send a token. Commands read the token from %s.\n", envToken)
+		return c.Show(t, nil, func() {
+			c.Printf("Token: %s\n\nAdd it to the web section on each node%s, and run yacron2 reload:\n\n%s\n", t.Token, If(t.File != "", ", with the file"), t.YAML)
+			c.Printf("Once any token is configured, every client must send a token. Commands read the token from %s.\n", EnvToken)
 		})
 	}
 }
@@ -78,7 +79,7 @@ func isName(text string) bool {
 func writeToken(name, token string) (string, error) {
 	f, err := safefile.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return "", failf("%s already exists", name).withHint("choose a different -file, or delete the existing file to replace its token")
+		return "", Failf("%s already exists", name).WithHint("choose a different -file, or delete the existing file to replace its token")
 	}
 	if err != nil {
 		return "", err

@@ -18,7 +18,7 @@ func TestTokenCreate(t *testing.T) {
 	seen := map[string]bool{}
 	for _, more := range [][]string{nil, {"-file", file}} {
 		r := run(t, nil, append([]string{"token", "create", "-format=json", "-name", `ci: "ü" #1`, "-scope=operate", "-jobs", "*-eu, no"}, more...)...)
-		var created newToken
+		var created NewToken
 		r.decode(t, &created)
 		require.GreaterOrEqual(t, len(created.Token), 26, "length of the token")
 		require.NotContains(t, seen, created.Token, "each token should be new")
@@ -39,8 +39,8 @@ func TestTokenCreate(t *testing.T) {
 	if runtime.GOOS != "windows" {
 		assert.Equal(t, os.FileMode(0o600), info.Mode().Perm(), "mode of the token file")
 	}
-	run(t, nil, "token", "create").expect(t, exitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
-	run(t, nil, "token", "create", "-file", file).expect(t, exitFailed, nil, []string{"already exists"})
-	run(t, nil, "token", "create", "-scope=root").expect(t, exitMisuse, nil, []string{"must be one of read, run, approve, operate"})
-	run(t, nil, "token", "create", "-jobs=a,").expect(t, exitMisuse, nil, []string{"expected job names"})
+	run(t, nil, "token", "create").expect(t, ExitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
+	run(t, nil, "token", "create", "-file", file).expect(t, ExitFailed, nil, []string{"already exists"})
+	run(t, nil, "token", "create", "-scope=root").expect(t, ExitMisuse, nil, []string{"must be one of read, run, approve, operate"})
+	run(t, nil, "token", "create", "-jobs=a,").expect(t, ExitMisuse, nil, []string{"expected job names"})
 }

@@ -8,37 +8,38 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-const confinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
+// ConfinedHint explains why a confined worker does not know a job or a node.
+const ConfinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
 
-// unknownJob explains that the connected agent does not have the job in the arguments.
-func (c *command) unknownJob(ctx context.Context) *failure {
-	jobs, _ := c.client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.job}) // only for the wording
-	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Remote }))
+// UnknownJob explains that the connected agent does not have the job in the arguments.
+func (c *Command) UnknownJob(ctx context.Context) *Failure {
+	jobs, _ := c.Client.AllNodes().QueryJobs(ctx, api.JobQuery{Name: c.Job}) // only for the wording
+	hosts := HostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Remote }))
 	if len(hosts) > 0 {
-		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
+		return Failf("the job %q belongs to %s", c.Job, Names(hosts, ListedHosts)).WithHint("run this command there, or ask that agent with -address")
 	}
-	grouped, _ := c.client.GroupedJobs(ctx) // only for the wording
+	grouped, _ := c.Client.GroupedJobs(ctx) // only for the wording
 	known := slices.Concat(grouped.Jobs, lists.Map(grouped.Groups, func(g api.JobGroup) api.Job { return g.Sample }))
 	for _, job := range known {
-		if slices.Contains(job.FormerNames, c.job) {
-			return failf("the job %q was renamed to %q", c.job, job.Name).withHint("repeat the command with the new name")
+		if slices.Contains(job.FormerNames, c.Job) {
+			return Failf("the job %q was renamed to %q", c.Job, job.Name).WithHint("repeat the command with the new name")
 		}
 	}
 	hint := "yacron2 jobs shows all jobs"
-	if c.asksConfined(ctx) {
-		hint = confinedHint
+	if c.AsksConfined(ctx) {
+		hint = ConfinedHint
 	}
-	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, jobNames(known))).withHint("%s", hint)
+	return Failf("the agent has no job %q%s", c.Job, DidYouMean(c.Job, JobNames(known))).WithHint("%s", hint)
 }
 
-// asksConfined reports whether the connected agent is known to be a confined worker.
-func (c *command) asksConfined(ctx context.Context) bool {
-	cluster, _ := c.client.Cluster(ctx) // only for the wording of another error
+// AsksConfined reports whether the connected agent is known to be a confined worker.
+func (c *Command) AsksConfined(ctx context.Context) bool {
+	cluster, _ := c.Client.Cluster(ctx) // only for the wording of another error
 	return cluster.Confined
 }
 
-// hostsOf returns the hosts of some jobs, sorted.
-func hostsOf(jobs []api.Job) (hosts []string) {
+// HostsOf returns the hosts of some jobs, sorted.
+func HostsOf(jobs []api.Job) (hosts []string) {
 	for _, j := range jobs {
 		if j.Host != "" {
 			hosts = append(hosts, j.Host)
@@ -48,6 +49,7 @@ func hostsOf(jobs []api.Job) (hosts []string) {
 	return hosts
 }
 
-func jobNames(jobs []api.Job) []string {
+// JobNames returns the names of some jobs, in the same order.
+func JobNames(jobs []api.Job) []string {
 	return lists.Map(jobs, func(j api.Job) string { return j.Name })
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-// optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
-var optionGuesses = map[string][]string{
+// OptionGuesses maps options that people know from other programs to those that do the same here. The first option
+// that the command has is suggested.
+var OptionGuesses = map[string][]string{
 	"c":        {"config-dir"},
 	"config":   {"config-dir"},
 	"csv":      {"format=csv"},
@@ -31,28 +32,28 @@ var optionGuesses = map[string][]string{
 }
 
 // unknownOption returns the error for an option that the command does not have.
-func (c *command) unknownOption(name string) error {
+func (c *Command) unknownOption(name string) error {
 	if meant := c.likelyOption(name); meant != "" {
-		return usagef("unknown option -%s, did you mean -%s?", name, meant)
+		return Usagef("unknown option -%s, did you mean -%s?", name, meant)
 	}
-	err := usagef("unknown option -%s", name)
+	err := Usagef("unknown option -%s", name)
 	if name == "since" || name == "from" {
-		return err.withHint("to list the runs since a given time, use yacron2 runs -from=TIME")
+		return err.WithHint("to list the runs since a given time, use yacron2 runs -from=TIME")
 	}
 	return err
 }
 
 // likelyOption returns the option of the command that an unknown name may stand for, or "".
-func (c *command) likelyOption(name string) string {
+func (c *Command) likelyOption(name string) string {
 	var names []string
-	c.flags.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
-	guesses, known := optionGuesses[name]
+	c.Flags.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
+	guesses, known := OptionGuesses[name]
 	if !known {
-		return nearest(name, names)
+		return Nearest(name, names)
 	}
 	for _, guess := range guesses {
 		option, value, _ := strings.Cut(guess, "=")
-		if slices.Contains(names, option) && (value != formatCSV || c.csv) {
+		if slices.Contains(names, option) && (value != FormatCSV || c.AllowsCSV) {
 			return guess
 		}
 	}
@@ -60,10 +61,10 @@ func (c *command) likelyOption(name string) string {
 }
 
 // unexpectedArgument returns the error for a surplus argument, which is often the name of a job.
-func (c *command) unexpectedArgument(arg string) error {
+func (c *Command) unexpectedArgument(arg string) error {
 	meant := ""
-	if mayBeJob := arg != "list" && !strings.HasPrefix(arg, "-"); mayBeJob && c.flags.Lookup("job") != nil {
-		meant = suggestion("yacron2 " + c.name + " -job " + shell.Join(arg))
+	if mayBeJob := arg != "list" && !strings.HasPrefix(arg, "-"); mayBeJob && c.Flags.Lookup("job") != nil {
+		meant = Suggestion("yacron2 " + c.Name + " -job " + shell.Join(arg))
 	}
-	return usagef("unexpected argument %q%s", arg, meant)
+	return Usagef("unexpected argument %q%s", arg, meant)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// validation is the JSON output of validate.
-type validation struct {
+// Validation is the JSON output of validate.
+type Validation struct {
 	Valid       bool               `json:"valid"`
 	Errors      int                `json:"errors"`
 	Warnings    int                `json:"warnings"`
@@ -22,8 +22,9 @@ type validation struct {
 	Diagnostics config.Diagnostics `json:"diagnostics"`
 }
 
-func validateCommand(c *command) action {
-	c.describe("Check a configuration", "[options] [PATH...]", `
+// ValidateCommand defines "yacron2 validate".
+func ValidateCommand(c *Command) Action {
+	c.Describe("Check a configuration", "[options] [PATH...]", `
 Loads a configuration as a reload would, and prints every problem with its
 file, line and a fix. PATH is a file or a directory. Each ambiguous setting is
 an error, even if a running agent has accepted it.
@@ -34,22 +35,22 @@ An existing path that would prevent the agent or a job from starting causes a
 warning. Peers are not contacted.
 
 Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
-	source := c.sourceFlags()
-	source.bundleFlag(c, "Check directories as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
-	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
-	strict := c.flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
-	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
-	as := c.flags.String("as", "", "Check one file as if it were at `PATH`, together with the other files in that directory, or with -config-dir and -config-file.")
-	c.formatFlag()
+	source := c.SourceFlags()
+	source.BundleFlag(c, "Check directories as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
+	idOnly := c.Flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
+	strict := c.Flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
+	listen := c.Flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
+	as := c.Flags.String("as", "", "Check one file as if it were at `PATH`, together with the other files in that directory, or with -config-dir and -config-file.")
+	c.FormatFlag()
 	return func(context.Context) error {
-		var result validation
+		var result Validation
 		var err error
 		switch {
 		case source.AsBundle && (*idOnly || *listen):
-			err = usagef("-bundle cannot be combined with -job-set-id or -check-listen, which depend on the node")
-		case source.AsBundle && c.flags.given("as"):
-			err = usagef("-bundle cannot be combined with -as")
-		case c.flags.given("as"):
+			err = Usagef("-bundle cannot be combined with -job-set-id or -check-listen, which depend on the node")
+		case source.AsBundle && c.Flags.Given("as"):
+			err = Usagef("-bundle cannot be combined with -as")
+		case c.Flags.Given("as"):
 			result, err = validateAs(c, source, *as, *listen)
 		case source.AsBundle:
 			result, err = validateBundle(c, source)
@@ -61,30 +62,30 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 		}
 		result.Valid = result.Errors == 0 && (result.Warnings == 0 || !*strict)
 		switch {
-		case c.format == formatJSON:
-			return cmp.Or(c.json(result, "  "), failedIf(!result.Valid))
+		case c.Format == FormatJSON:
+			return cmp.Or(c.JSON(result, "  "), FailedIf(!result.Valid))
 		case result.Valid && *idOnly:
-			c.printf("%s\n", result.JobSetID)
+			c.Printf("%s\n", result.JobSetID)
 			return nil
 		}
 		_ = result.Diagnostics.Render(c.Stderr)
-		warnings := count(result.Warnings, "warning")
+		warnings := Count(result.Warnings, "warning")
 		if !result.Valid {
-			return failf("not valid: %s, %s", count(result.Errors, "error"), warnings)
+			return Failf("not valid: %s, %s", Count(result.Errors, "error"), warnings)
 		}
-		jobs := count(result.Jobs, "job") + prefixed(", job set ", string(result.JobSetID))
-		c.printf("Valid%s: %s\n", textIf(result.Warnings > 0, ", with "+warnings), jobs)
+		jobs := Count(result.Jobs, "job") + Prefixed(", job set ", string(result.JobSetID))
+		c.Printf("Valid%s: %s\n", If(result.Warnings > 0, ", with "+warnings), jobs)
 		if result.Jobs == 0 && len(source.ConfigDirs) > 0 && !source.AsBundle {
-			c.hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
+			c.Hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
 		}
 		return nil
 	}
 }
 
 // validateHost checks the configuration of an agent on this machine, and its addresses if listen is true.
-func validateHost(c *command, s *source, listen bool) (validation, error) {
-	if err := s.resolve(c); err != nil {
-		return validation{}, err
+func validateHost(c *Command, s *Source, listen bool) (Validation, error) {
+	if err := s.Resolve(c); err != nil {
+		return Validation{}, err
 	}
 	cfg, diags := agent.Validate(s.Options)
 	if listen && cfg != nil {
@@ -98,28 +99,28 @@ func validateHost(c *command, s *source, listen bool) (validation, error) {
 }
 
 // validateAs is validateHost for the configuration that results from copying the command's argument to destination.
-func validateAs(c *command, s *source, destination string, listen bool) (validation, error) {
-	if len(c.args) != 1 || destination == "" {
-		return validation{}, usagef("-as requires a destination and exactly one file")
+func validateAs(c *Command, s *Source, destination string, listen bool) (Validation, error) {
+	if len(c.Args) != 1 || destination == "" {
+		return Validation{}, Usagef("-as requires a destination and exactly one file")
 	}
 	if info, err := os.Stat(destination); err == nil && info.IsDir() {
-		return validation{}, usagef("-as: %s is a directory: add the name of the file", destination)
+		return Validation{}, Usagef("-as: %s is a directory: add the name of the file", destination)
 	}
-	if _, err := readfile.Regular(c.args[0], config.MaxFileSize); err != nil {
-		return validation{}, err
+	if _, err := readfile.Regular(c.Args[0], config.MaxFileSize); err != nil {
+		return Validation{}, err
 	}
-	s.Staged = config.Staged{File: c.args[0], Destination: destination}
-	c.args = nil
-	if !s.given() {
+	s.Staged = config.Staged{File: c.Args[0], Destination: destination}
+	c.Args = nil
+	if !s.Given() {
 		s.ConfigDirs = []string{filepath.Dir(destination)}
 	}
 	return validateHost(c, s, listen)
 }
 
 // validateBundle checks directories for apply.
-func validateBundle(c *command, s *source) (validation, error) {
-	if err := s.resolve(c); err != nil {
-		return validation{}, err
+func validateBundle(c *Command, s *Source) (Validation, error) {
+	if err := s.Resolve(c); err != nil {
+		return Validation{}, err
 	}
 	_, jobs, diags := config.Pack(s.ConfigDirs, sourcesFor(&api.Definitions{}))
 	result := newValidation(diags)
@@ -127,8 +128,8 @@ func validateBundle(c *command, s *source) (validation, error) {
 	return result, nil
 }
 
-func newValidation(diags config.Diagnostics) validation {
-	return validation{
+func newValidation(diags config.Diagnostics) Validation {
+	return Validation{
 		Errors:      len(diags.Errors()),
 		Warnings:    len(diags.Warnings()),
 		Diagnostics: append(config.Diagnostics{}, diags...), // never null in JSON

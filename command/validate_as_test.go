@@ -21,20 +21,20 @@ func TestValidateAs(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"-as new.hcl", "job \"b\" {\n after = [\"dump\"]\n command = \"x\"\n}\n", exitOK, "3 jobs"},
-		{"-as new.hcl", "log_volume = \"info\"\n", exitFailed, "new.hcl:1:1"},
-		{"-as dump.yaml", job, exitOK, "2 jobs"},
-		{"-as dump.yaml", "jobs: []", exitFailed, "main.yaml:2"},
-		{"-as copy.yaml", job, exitFailed, "duplicate"},
-		{"-as missing/dump.yaml", job, exitOK, "1 job"},
-		{"-as teams/shop/a.yaml -config-dir .", "jobs: [{name: b, after: [dump], command: x}]", exitOK, "3 jobs"},
-		{"-as env", "no assignment", exitFailed, "line 1"},
-		{"-as _shared.yaml", "defaults: {utc: true}", exitOK, "no file includes"},
-		{"-as _shared.yaml", "presets: {}", exitFailed, "presets"},
-		{"-as dump.txt", job, exitFailed, "would not read"},
-		{"-as .", job, exitMisuse, "is a directory"},
-		{"-as a.yaml dump.yaml", job, exitMisuse, "exactly one file"},
-		{"-as a.yaml -bundle", job, exitMisuse, "cannot be combined"},
+		{"-as new.hcl", "job \"b\" {\n after = [\"dump\"]\n command = \"x\"\n}\n", ExitOK, "3 jobs"},
+		{"-as new.hcl", "log_volume = \"info\"\n", ExitFailed, "new.hcl:1:1"},
+		{"-as dump.yaml", job, ExitOK, "2 jobs"},
+		{"-as dump.yaml", "jobs: []", ExitFailed, "main.yaml:2"},
+		{"-as copy.yaml", job, ExitFailed, "duplicate"},
+		{"-as missing/dump.yaml", job, ExitOK, "1 job"},
+		{"-as teams/shop/a.yaml -config-dir .", "jobs: [{name: b, after: [dump], command: x}]", ExitOK, "3 jobs"},
+		{"-as env", "no assignment", ExitFailed, "line 1"},
+		{"-as _shared.yaml", "defaults: {utc: true}", ExitOK, "no file includes"},
+		{"-as _shared.yaml", "presets: {}", ExitFailed, "presets"},
+		{"-as dump.txt", job, ExitFailed, "would not read"},
+		{"-as .", job, ExitMisuse, "is a directory"},
+		{"-as a.yaml dump.yaml", job, ExitMisuse, "exactly one file"},
+		{"-as a.yaml -bundle", job, ExitMisuse, "cannot be combined"},
 	} {
 		testutil.Must(t, os.WriteFile(staged, []byte(tt.text), 0o600))
 		r := run(t, nil, append(strings.Fields("validate "+tt.options), staged)...)

@@ -10,26 +10,26 @@ import (
 
 // This file describes parameters and the values of runs.
 
-// startValues returns the values of a run, which may be nil.
-func startValues(r *api.Run) api.Values {
+// StartValues returns the values of a run, which may be nil.
+func StartValues(r *api.Run) api.Values {
 	if r == nil || r.Values == nil {
 		return api.Values{}
 	}
 	return *r.Values
 }
 
-// parameterText describes a parameter of a job.
-func parameterText(p api.Parameter) string {
-	text := p.Name + textIf(!p.Required, "="+p.Default)
+// ParameterText describes a parameter of a job.
+func ParameterText(p api.Parameter) string {
+	text := p.Name + If(!p.Required, "="+p.Default)
 	if rules := ruleText(p); rules != "" {
 		text += " (" + rules + ")"
 	}
-	return text + prefixed(": ", p.Description)
+	return text + Prefixed(": ", p.Description)
 }
 
 // ruleText says where the value of a parameter must come from. It is "" for an ordinary parameter.
 func ruleText(p api.Parameter) string {
-	return join(", ", prefixed("from ", p.From), textIf(p.Required, "required"))
+	return Join(", ", Prefixed("from ", p.From), If(p.Required, "required"))
 }
 
 // shownValue is one value of a run, or a parameter that does not have a value yet.
@@ -39,7 +39,7 @@ const setButNotRecorded = "set, but not recorded"
 
 // valuesOf lists the values that a run was started with, and then those that it has written. r may be nil.
 func valuesOf(r *api.Run) (list []shownValue) {
-	values := startValues(r)
+	values := StartValues(r)
 	add := func(texts map[string]string, source string) {
 		for _, name := range slices.Sorted(maps.Keys(texts)) {
 			list = append(list, shownValue{name, cmp.Or(texts[name], `""`), source})
@@ -63,10 +63,10 @@ func stepValuesOf(s *api.Step) (list []shownValue) {
 	for _, p := range s.Parameters {
 		parameters[p.Name] = p
 	}
-	recorded := startValues(s.Run)
+	recorded := StartValues(s.Run)
 	for _, v := range s.Values {
 		p := parameters[v.Name]
-		shown := shownValue{v.Name, stepValueText(v, p.From), ruleText(p)}
+		shown := shownValue{v.Name, StepValueText(v, p.From), ruleText(p)}
 		if v.Origin == api.ValueSet {
 			shown.source = "set"
 		} else if slices.Contains(recorded.Unknown, v.Name) {
@@ -78,9 +78,9 @@ func stepValuesOf(s *api.Step) (list []shownValue) {
 	return append(list, valuesOf(written)...)
 }
 
-// stepValueText formats a value, and marks a default. source is the job from which the parameter is read.
-func stepValueText(v api.StepValue, source string) string {
-	text := cmp.Or(textIf(v.Secret, "***"), v.Value, `""`)
+// StepValueText formats a value, and marks a default. source is the job from which the parameter is read.
+func StepValueText(v api.StepValue, source string) string {
+	text := cmp.Or(If(v.Secret, "***"), v.Value, `""`)
 	switch v.Origin {
 	case api.ValueDefault:
 		return text + " (default)"
@@ -94,8 +94,8 @@ func stepValueText(v api.StepValue, source string) string {
 	return text
 }
 
-// stepValueRows returns a table row for each value in a round.
-func stepValueRows(steps []api.Step) (rows [][]string) {
+// StepValueRows returns a table row for each value in a round.
+func StepValueRows(steps []api.Step) (rows [][]string) {
 	for _, s := range steps {
 		for _, v := range stepValuesOf(&s) {
 			rows = append(rows, []string{s.Name, v.name, v.source, v.text})
@@ -104,10 +104,10 @@ func stepValueRows(steps []api.Step) (rows [][]string) {
 	return rows
 }
 
-// valueRows returns a row of pairs for each value of a run, with the label in the first.
-func valueRows(label string, r *api.Run) (rows [][2]string) {
+// ValueRows returns a row of render.Pairs for each value of a run, with the label in the first.
+func ValueRows(label string, r *api.Run) (rows [][2]string) {
 	for _, v := range valuesOf(r) {
-		rows = append(rows, [2]string{label, v.name + prefixed("=", v.text) + " (" + v.source + ")"})
+		rows = append(rows, [2]string{label, v.name + Prefixed("=", v.text) + " (" + v.source + ")"})
 		label = ""
 	}
 	return rows

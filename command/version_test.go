@@ -11,7 +11,7 @@ import (
 func TestVersion(t *testing.T) {
 	for _, args := range [][]string{{"version"}, {"-version"}, {"--version"}, {"--vers"}} {
 		r := run(t, nil, args...)
-		assert.Equal(t, result{code: exitOK, out: version.Version + "\n"}, r, "result of %q", args)
+		assert.Equal(t, result{code: ExitOK, out: version.Version + "\n"}, r, "result of %q", args)
 	}
-	run(t, nil, "version", "please").expect(t, exitMisuse, nil, []string{`unexpected argument "please"`})
+	run(t, nil, "version", "please").expect(t, ExitMisuse, nil, []string{`unexpected argument "please"`})
 }

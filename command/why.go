@@ -11,8 +11,9 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-func whyCommand(c *command) action {
-	c.describe("Explain why a job did or did not run", "[options] JOB", `
+// WhyCommand defines "yacron2 why".
+func WhyCommand(c *Command) Action {
+	c.Describe("Explain why a job did or did not run", "[options] JOB", `
 Shows a job's latest result or its failure, with the last lines of a failed run's
 output, the last success, the next run and the command to run next. It then lists
 the other recent firings of all nodes.
@@ -21,20 +22,20 @@ Only the job's owner knows why a firing is pending, so run this on that node too
 
 Exit codes: 0 success, 1 unknown job, a date with several firings, or the request
 failed, 2 invalid usage.`)
-	at := c.flags.bound("at", "Explain only the firing at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
-	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
-	c.clusterFlag()
-	c.formatFlag()
+	at := c.Flags.Bound("at", "Explain only the firing at this `TIME`, in RFC 3339 format or as printed by other commands."+DateHelp)
+	verbose := c.Flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
+	c.ClusterFlag()
+	c.FormatFlag()
 	return withHostFlag(c, nodeFlagUsage, func(ctx context.Context) error {
-		firing, err := resolveAt(ctx, c, *at, anyFiring)
+		firing, err := ResolveAt(ctx, c, *at, AnyFiring)
 		if err != nil {
 			return err
 		}
 		noteIgnoredNode(ctx, c)
-		why, err := c.scopedClient().Why(ctx, c.job, firing)
+		why, err := c.ScopedClient().Why(ctx, c.Job, firing)
 		err = cmp.Or(err, checkNodeOfNoRecords(ctx, c, why.OnNode, len(why.Runs)+len(why.Missed)))
-		if err != nil || c.format == formatJSON {
-			return c.show(&why, err, nil)
+		if err != nil || c.Format == FormatJSON {
+			return c.Show(&why, err, nil)
 		}
 		x, err := fetchExplanation(ctx, c, &why, firing)
 		if err != nil {
@@ -49,7 +50,7 @@ failed, 2 invalid usage.`)
 type explanation struct {
 	*api.Why
 	job     api.Job
-	zone    jobZone
+	zone    JobZone
 	now     time.Time
 	firing  time.Time // zero unless the question is about one firing
 	isAlone bool      // the agent is not part of a cluster
@@ -66,8 +67,8 @@ type explanation struct {
 }
 
 // fetchExplanation asks for the rest of the answer.
-func fetchExplanation(ctx context.Context, c *command, why *api.Why, firing time.Time) (*explanation, error) {
-	firings, err := c.scopedClient().FiringResults(ctx, c.job, firing, firing)
+func fetchExplanation(ctx context.Context, c *Command, why *api.Why, firing time.Time) (*explanation, error) {
+	firings, err := c.ScopedClient().FiringResults(ctx, c.Job, firing, firing)
 	x := &explanation{Why: why, firing: firing, isUnmerged: api.StatusOf(err) == http.StatusNotFound}
 	if err != nil && !x.isUnmerged {
 		return nil, err
@@ -78,10 +79,10 @@ func fetchExplanation(ctx context.Context, c *command, why *api.Why, firing time
 	x.chooseLead(firings.Results)
 
 	x.now = c.Now()
-	x.job, _ = c.client.Job(ctx, c.job) // Without it, the answer lacks the zone and the next run.
-	x.zone = zoneFor(&x.job)
+	x.job, _ = c.Client.Job(ctx, c.Job) // Without it, the answer lacks the zone and the next run.
+	x.zone = ZoneFor(&x.job)
 	x.isAlone = asksSingleAgent(ctx, c)
-	x.planned = laterPeriods(ctx, c)
+	x.planned = LaterPeriods(ctx, c)
 	if run := x.failedRun(); run != nil {
 		x.output = lastLines(ctx, c, run.ID)
 	}
@@ -142,26 +143,26 @@ func (x *explanation) failedRun() *api.Run {
 const outputTimeout = 5 * time.Second
 
 // lastLines returns the end of a run's output, or nothing if it is not available.
-func lastLines(ctx context.Context, c *command, run string) []string {
+func lastLines(ctx context.Context, c *Command, run string) []string {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
-	output, _ := c.client.Output(ctx, c.job, run) // The record still has the line that explains the failure.
+	output, _ := c.Client.Output(ctx, c.Job, run) // The record still has the line that explains the failure.
 	return lists.Map(output.Lines, func(line api.LogLine) string { return line.Line })
 }
 
 // lastSuccessText says when the job last succeeded. If each host has its own firings, only the host of the lead counts.
-func lastSuccessText(ctx context.Context, c *command, x *explanation) string {
-	q := api.RunQuery{Job: c.job, Status: []string{api.OutcomeSuccess}, Limit: 1}
-	if !x.isAlone && (x.Host != "" || runsOnEachNode(&x.job)) {
+func lastSuccessText(ctx context.Context, c *Command, x *explanation) string {
+	q := api.RunQuery{Job: c.Job, Status: []string{api.OutcomeSuccess}, Limit: 1}
+	if !x.isAlone && (x.Host != "" || RunsOnEachNode(&x.job)) {
 		q.Node = x.lead.Node
 	}
-	successes, err := recordsOf(ctx, c.client, q, 1)
+	successes, err := recordsOf(ctx, c.Client, q, 1)
 	switch {
 	case err != nil:
 		return ""
 	case len(successes) == 0 || successes[0].Run == nil:
-		return "none recorded" + prefixed(" on ", q.Node)
+		return "none recorded" + Prefixed(" on ", q.Node)
 	}
 	run := successes[0].Run
-	return instantText(run.FinishedAt) + " (" + ago(run.FinishedAt.Time, x.now) + ")" + x.on(run.Node)
+	return Instant(run.FinishedAt) + " (" + Ago(run.FinishedAt.Time, x.now) + ")" + x.on(run.Node)
 }

@@ -18,17 +18,17 @@ import (
 const shownLines = 10
 
 func (x *explanation) print(e Env, isVerbose bool) {
-	e.printf("%s\n", x.headline(e.style()))
+	e.Printf("%s\n", x.headline(e.Style()))
 	if len(x.output) > shownLines {
-		logs := shell.Command("logs", x.Name, "-run", e.style().runID(x.failedRun().ID))
-		e.printf("%s… For all lines: %s\n", causeIndent, plain(logs))
+		logs := shell.Command("logs", x.Name, "-run", e.Style().RunID(x.failedRun().ID))
+		e.Printf("%s… For all lines: %s\n", CauseIndent, Plain(logs))
 	}
-	for _, line := range lastOf(x.output, shownLines) {
-		e.printf("%s%s\n", causeIndent, escapeControls(line))
+	for _, line := range Last(x.output, shownLines) {
+		e.Printf("%s%s\n", CauseIndent, EscapeControls(line))
 	}
 	if rows := slices.DeleteFunc(x.rows(), func(row [2]string) bool { return row[1] == "" }); len(rows) > 0 {
-		e.printf("\n")
-		pairs(e.Stdout, rows)
+		e.Printf("\n")
+		Pairs(e.Stdout, rows)
 	}
 	if isVerbose || x.isUnmerged {
 		x.printRecords(e)
@@ -36,12 +36,12 @@ func (x *explanation) print(e Env, isVerbose bool) {
 		x.printOthers(e)
 	}
 	if next := x.nextCommand(); next != "" {
-		e.printf("\n%s\n", plain(next))
+		e.Printf("\n%s\n", Plain(next))
 	}
 }
 
 // on names a node, unless the agent is alone.
-func (x *explanation) on(node string) string { return textIf(!x.isAlone, prefixed(" on ", node)) }
+func (x *explanation) on(node string) string { return If(!x.isAlone, Prefixed(" on ", node)) }
 
 // resultVerbs follow the name of the job. The other results follow "was".
 var resultVerbs = map[string]string{
@@ -50,21 +50,21 @@ var resultVerbs = map[string]string{
 }
 
 // headline says in one sentence what has happened.
-func (x *explanation) headline(s style) string {
+func (x *explanation) headline(s Style) string {
 	r := x.lead
 	if r == nil {
-		return plain(x.Name + ": " + x.zone.convert(x.absenceText()))
+		return Plain(x.Name + ": " + x.zone.Convert(x.absenceText()))
 	}
-	verb := s.paint(stateColours[r.Result], plain(cmp.Or(resultVerbs[r.Result], "was "+r.Result)))
-	return plain(x.Name) + " " + verb + plain(x.on(r.Node)+codeRemark(r)+prefixed(": ", x.reasonOf(r)))
+	verb := s.Paint(StateColours[r.Result], Plain(cmp.Or(resultVerbs[r.Result], "was "+r.Result)))
+	return Plain(x.Name) + " " + verb + Plain(x.on(r.Node)+codeRemark(r)+Prefixed(": ", x.reasonOf(r)))
 }
 
-func codeRemark(r *api.FiringResult) string { return textIf(r.Code != "", " ("+r.Code+")") }
+func codeRemark(r *api.FiringResult) string { return If(r.Code != "", " ("+r.Code+")") }
 
 // absenceText explains why there is no result.
 func (x *explanation) absenceText() string {
 	at, start := x.firing, x.firing.Add(time.Duration(x.Delay)*time.Second)
-	firing := instantText(api.At(at))
+	firing := Instant(api.At(at))
 	switch {
 	case x.isUnmerged && len(x.Decisions)+len(x.Missed)+len(x.Running) > 0:
 		return "no run has ended"
@@ -73,7 +73,7 @@ func (x *explanation) absenceText() string {
 	case at.IsZero():
 		return "the job has not run or been due yet"
 	case !at.After(x.now) && start.After(x.now):
-		return "splay delays the firing of " + firing + " until " + instantText(api.At(start))
+		return "splay delays the firing of " + firing + " until " + Instant(api.At(start))
 	case x.Owed != nil && !at.Before(x.Owed.First.Time) && !at.After(x.Owed.Last.Time):
 		return "the job has not caught up to " + firing + " yet"
 	}
@@ -90,10 +90,10 @@ func (x *explanation) rows() [][2]string {
 		changeRows(x.FailsSince),
 		x.futureRows(),
 		plannedRows(x.planned, x.Why),
-		[][2]string{{"Asked", textIf(!x.isAlone, x.Node)}},
+		[][2]string{{"Asked", If(!x.isAlone, x.Node)}},
 	)
 	for i := range rows {
-		rows[i][1] = x.zone.convert(rows[i][1])
+		rows[i][1] = x.zone.Convert(rows[i][1])
 	}
 	return slices.Insert(rows, 1, x.conditionRows()...)
 }
@@ -104,16 +104,16 @@ func (x *explanation) firingRow() [2]string {
 	if r == nil {
 		return [2]string{}
 	}
-	label := "Firing" + textIf(r.Count > 1, "s")
+	label := "Firing" + If(r.Count > 1, "s")
 	if r.Last.IsZero() {
 		label = "Start"
 	}
 	text := timesOf(r)
 	if n := attemptOf(r); n > 1 && r.Result != api.OutcomeNotYet {
-		text += ", " + count(n, x.attemptNoun())
+		text += ", " + Count(n, x.attemptNoun())
 	}
 	if run := endedRun(r); run != nil && run.Outcome != api.OutcomeLost { // The end of a lost run is not known.
-		text += ", ended " + ago(run.FinishedAt.Time, x.now)
+		text += ", ended " + Ago(run.FinishedAt.Time, x.now)
 	}
 	return [2]string{label, text}
 }
@@ -122,21 +122,21 @@ func (x *explanation) firingRow() [2]string {
 func (x *explanation) conditionRows() (rows [][2]string) {
 	failed := cmp.Or(x.failedRun(), new(api.Run))
 	isErrorLine := func(line string) bool { return strings.Contains(line, strings.TrimSuffix(failed.ErrorLine, "…")) }
-	if !slices.ContainsFunc(lastOf(x.output, shownLines), isErrorLine) {
+	if !slices.ContainsFunc(Last(x.output, shownLines), isErrorLine) {
 		rows = append(rows, [2]string{"Error", failed.ErrorLine})
 	}
 	health := cmp.Or(x.Health, new(api.JobHealth))
 	for _, c := range health.Conditions {
 		isLead := c.Kind == api.ConditionFailing && failed.ID != "" && c.RunID == failed.ID
-		if rest, isRepeated := strings.CutPrefix(c.Detail, textIf(c.Node != "", "on "+c.Node+": ")+causeText(failed)); isLead && isRepeated {
+		if rest, isRepeated := strings.CutPrefix(c.Detail, If(c.Node != "", "on "+c.Node+": ")+CauseText(failed)); isLead && isRepeated {
 			c.Detail, c.At, c.ErrorLine = strings.TrimPrefix(rest, "; "), api.Instant{}, ""
 		}
-		text := x.zone.convert(conditionText(c, x.now, x.isAlone))
-		text = strings.TrimSpace(text + textIf(c.Silenced, silencedMark))
-		rows = append(rows, [2]string{conditionLabels[c.Kind], withErrorLine(text, c.ErrorLine)})
+		text := x.zone.Convert(ConditionText(c, x.now, x.isAlone))
+		text = strings.TrimSpace(text + If(c.Silenced, SilencedMark))
+		rows = append(rows, [2]string{ConditionLabels[c.Kind], WithErrorLine(text, c.ErrorLine)})
 	}
 	for _, w := range health.Withheld {
-		rows = append(rows, [2]string{"Not on", withheldText(w)})
+		rows = append(rows, [2]string{"Not on", WithheldText(w)})
 	}
 	return rows
 }
@@ -150,11 +150,11 @@ func (x *explanation) futureRows() [][2]string {
 	polls := x.Health.Condition(api.ConditionWaiting) != nil || newest != nil && !newest.PollUntil.IsZero()
 	rows := [][2]string{
 		{retryLabel(polls), retryText(pendingRetry(x.Retry, newest, x.now))},
-		{"Yet to run", textIf(x.Health.Condition(api.ConditionApproval) == nil, owedText(x.Owed))},
-		{"Waiting", textIf(x.Owed == nil, x.Waiting)},
+		{"Yet to run", If(x.Health.Condition(api.ConditionApproval) == nil, OwedText(x.Owed))},
+		{"Waiting", If(x.Owed == nil, x.Waiting)},
 	}
 	if next := nextStart(&x.job, x.now); !next.IsZero() && x.firing.IsZero() {
-		rows = append(rows, [2]string{"Next run", instantText(next) + " (" + strings.TrimPrefix(dueText(next.Sub(x.now).Seconds()), "due ") + ")"})
+		rows = append(rows, [2]string{"Next run", Instant(next) + " (" + strings.TrimPrefix(DueText(next.Sub(x.now).Seconds()), "due ") + ")"})
 	}
 	rows = append(rows, [2]string{"Splay", delayText(x.Delay, cmp.Or(x.DelayNode, x.Host, x.Node))})
 	if x.Now != nil && (!x.isAlone || x.Now.Action != "run") {
@@ -172,7 +172,7 @@ func (x *explanation) nextCommand() string {
 	case !x.firing.IsZero() && x.lead != nil && x.lead.Command != "":
 		return x.lead.Advice + ": " + x.lead.Command
 	case x.Health != nil && len(x.Health.Conditions) > 0:
-		return repairText(x.Health.Conditions[0])
+		return RepairText(x.Health.Conditions[0])
 	case x.Now != nil && x.Now.Action != "run" && slices.Contains(clusterCodes, x.Now.Code):
 		return "For the cluster's problems and suggested fixes: yacron2 members"
 	}
@@ -184,7 +184,7 @@ func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
 	if isOneFiring {
 		return lists.Map(standings, func(s api.Standing) [2]string {
 			hasOwnRow := s.Standing == api.StandingDone || s.Dismissal != nil
-			return [2]string{"Work", standingText(s.Standing) + prefixed(" on ", s.Node) + textIf(!hasOwnRow, prefixed(": ", s.Reason))}
+			return [2]string{"Work", standingText(s.Standing) + Prefixed(" on ", s.Node) + If(!hasOwnRow, Prefixed(": ", s.Reason))}
 		})
 	}
 	var left api.Undone
@@ -196,13 +196,13 @@ func standingRows(standings []api.Standing, isOneFiring bool) [][2]string {
 	if left.Count == 0 {
 		return nil
 	}
-	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count) + prefixed(" on ", standings[0].Node)}}
+	return [][2]string{{"Left undone", firingsText(left.First, left.Last, left.Count) + Prefixed(" on ", standings[0].Node)}}
 }
 
 func standingText(standing string) string { return strings.ReplaceAll(standing, "-", " ") }
 
 func lacksRecordsText(from api.Instant) string {
-	return "no run is known, but this node lacks the records from before " + instantText(from)
+	return "no run is known, but this node lacks the records from before " + Instant(from)
 }
 
 // changeRows returns rows that name the applied version since which a job has been failing. It returns no rows if the
@@ -211,9 +211,9 @@ func changeRows(c *api.JobChange) [][2]string {
 	if c == nil {
 		return nil
 	}
-	what := fmt.Sprintf("the job has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
-	who := cmp.Or(c.Signer, prefixed("the key ", c.Key), "a signer")
-	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
+	what := fmt.Sprintf("the job has failed ever since version %d changed its %s", c.Version, Names(c.Changed, ListedHosts))
+	who := cmp.Or(c.Signer, Prefixed("the key ", c.Key), "a signer")
+	return [][2]string{{"Changed", what}, {"", who + " applied that at " + Instant(c.Time) + Prefixed(": ", c.Note)}}
 }
 
 // dueNowText says what the cluster would do with a firing that was due now. why.Now describes only this node's decision.
@@ -232,7 +232,7 @@ func dueNowText(why *api.Why) string {
 		}
 		return "runs on " + why.OnNode
 	case health != nil && len(health.RunsOn) > 0 && (onlyHere || now.Action == "run"):
-		return "runs on " + namesText(health.RunsOn, manyMembers) + " (" + now.Reason + ")"
+		return "runs on " + Names(health.RunsOn, ManyMembers) + " (" + now.Reason + ")"
 	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
 		return "runs on " + string(now.Owner)
 	}
@@ -243,8 +243,8 @@ func dueNowText(why *api.Why) string {
 func plannedRows(periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
 	for _, p := range periods {
 		if coversJob(&p, why) && len(rows) < 2*fewPeriods {
-			text := periodSubject(&p) + " from " + instantText(p.From) + " until " + instantText(p.Until) + prefixed(" by ", p.By) + prefixed(": ", p.Note)
-			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + withdrawLine(&p)})
+			text := PeriodSubject(&p) + " from " + Instant(p.From) + " until " + Instant(p.Until) + Prefixed(" by ", p.By) + Prefixed(": ", p.Note)
+			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + WithdrawLine(&p)})
 		}
 	}
 	return rows
@@ -261,5 +261,5 @@ func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
 	case p.Match == "":
 		return p.Node == host
 	}
-	return targetOf(p.Match, p.Labels).Matches(why.Name, why.Labels) && (p.Node == "" || host == "" || p.Node == host)
+	return TargetOf(p.Match, p.Labels).Matches(why.Name, why.Labels) && (p.Node == "" || host == "" || p.Node == host)
 }

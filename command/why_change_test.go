@@ -13,7 +13,7 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	apply := func(note, keys string) {
 		t.Helper()
 		dir := jobsDir(t, "jobs: [{name: j, schedule: manual, parameters: [{name: CODE, default: '0'}], "+keys+"}]")
-		runApply(env, "", "-auto-approve", "-key", key, "-m", note, dir).expect(t, exitOK, []string{"Applied"}, nil)
+		runApply(env, "", "-auto-approve", "-key", key, "-m", note, dir).expect(t, ExitOK, []string{"Applied"}, nil)
 	}
 	whyAfterRun := func(options ...string) result {
 		run(t, env, append([]string{"job", "run", "-wait", "j"}, options...)...)
@@ -21,7 +21,7 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	}
 	blamesNone := func(why result) {
 		t.Helper()
-		if why.code != exitOK || strings.Contains(why.out, "ever since") {
+		if why.code != ExitOK || strings.Contains(why.out, "ever since") {
 			t.Errorf("got %+v, want no version", why)
 		}
 	}
@@ -31,9 +31,9 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	apply("harmless", "command: exit $CODE, description: text")
 	apply("breaks it", "command: exit 1")
 	blamed := []string{"ever since version 3 changed its command", "ann applied that", "breaks it"}
-	whyAfterRun().expect(t, exitOK, blamed, nil)
+	whyAfterRun().expect(t, ExitOK, blamed, nil)
 	apply("does not help", "command: exit 2")
-	whyAfterRun().expect(t, exitOK, blamed, nil)
+	whyAfterRun().expect(t, ExitOK, blamed, nil)
 
 	apply("repairs it", "command: exit $CODE")
 	blamesNone(whyAfterRun())

@@ -26,9 +26,9 @@ func (x *explanation) printOthers(e Env) {
 		groups[len(groups)-1] = append(groups[len(groups)-1], r)
 	}
 	shown := groups[:min(len(groups), shownRows)]
-	e.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, lists.Map(shown, x.rowOf), "NODE", "REASON")
+	e.PrintSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, lists.Map(shown, x.rowOf), "NODE", "REASON")
 	if len(shown) < len(groups) {
-		e.printf("-verbose lists the older ones.\n")
+		e.Printf("-verbose lists the older ones.\n")
 	}
 }
 
@@ -40,14 +40,14 @@ func (x *explanation) rowOf(same []api.FiringResult) []string {
 	for _, ofFiring := range lists.Group(same, func(r api.FiringResult) int64 { return r.At.UnixMilli() }) { // Several hosts can share it.
 		earlier += ofFiring[0].Count
 	}
-	times := x.zone.convert(timesOf(&newest)) + textIf(earlier > 0, fmt.Sprintf(" and %d earlier", earlier))
+	times := x.zone.Convert(timesOf(&newest)) + If(earlier > 0, fmt.Sprintf(" and %d earlier", earlier))
 	nodes := lists.Distinct(lists.Map(same, func(r api.FiringResult) string { return r.Node }))
 	slices.Sort(nodes)
 	reason := x.explainedReasonOf(&newest)
 	if reason != "" && reason == x.explainedReasonOf(x.lead) {
 		reason = "as above"
 	}
-	return []string{times, x.resultText(&newest), textIf(!x.isAlone, namesText(nodes, fewHosts)), reason}
+	return []string{times, x.resultText(&newest), If(!x.isAlone, Names(nodes, FewHosts)), reason}
 }
 
 // timesOf formats the firings of a result. A start without a firing is followed by its trigger.
@@ -60,7 +60,7 @@ func timesOf(r *api.FiringResult) string {
 	case len(r.Running) > 0:
 		trigger = r.Running[0].Trigger
 	}
-	return firingsText(r.First, r.At, r.Count) + textIf(trigger != "", " ("+trigger+")")
+	return firingsText(r.First, r.At, r.Count) + If(trigger != "", " ("+trigger+")")
 }
 
 // attemptOf returns the number of the attempt that a result describes, or 0 if it describes none.
@@ -71,11 +71,11 @@ func attemptOf(r *api.FiringResult) int {
 	return cmp.Or(endedRun(r), new(api.Run)).Attempt
 }
 
-func (x *explanation) attemptNoun() string { return cmp.Or(textIf(x.job.Polls, "poll"), "attempt") }
+func (x *explanation) attemptNoun() string { return cmp.Or(If(x.job.Polls, "poll"), "attempt") }
 
 func (x *explanation) resultText(r *api.FiringResult) string {
 	n := attemptOf(r)
-	return r.Result + codeRemark(r) + textIf(n > 1, " ("+count(n, x.attemptNoun())+")")
+	return r.Result + codeRemark(r) + If(n > 1, " ("+Count(n, x.attemptNoun())+")")
 }
 
 // reasonOf explains a result. For a poll, it omits what a condition of the job already says.
@@ -84,30 +84,30 @@ func (x *explanation) reasonOf(r *api.FiringResult) string {
 	switch run := endedRun(r); {
 	case len(r.Running) > 0:
 		active := r.Running[len(r.Running)-1]
-		reason = join("; ", "since "+instantText(active.StartedAt)+textIf(active.Unreachable, unreachableText), x.Placements[active.ID])
-	case isPoll(run) && x.Health.Condition(api.ConditionWaiting) != nil:
+		reason = Join("; ", "since "+Instant(active.StartedAt)+If(active.Unreachable, unreachableText), x.Placements[active.ID])
+	case IsPoll(run) && x.Health.Condition(api.ConditionWaiting) != nil:
 	case run != nil:
-		reason = join("; ", reasonText(run), x.Placements[run.ID])
+		reason = Join("; ", reasonText(run), x.Placements[run.ID])
 	case r.Result == api.ResultNoRecord:
 		reason = "the firing was left to that node"
 	}
-	return x.zone.convert(reason)
+	return x.zone.Convert(reason)
 }
 
 // explainedReasonOf is reasonOf with the line of output that explains a failure.
 func (x *explanation) explainedReasonOf(r *api.FiringResult) string {
-	return withErrorLine(x.reasonOf(r), cmp.Or(endedRun(r), new(api.Run)).ErrorLine)
+	return WithErrorLine(x.reasonOf(r), cmp.Or(endedRun(r), new(api.Run)).ErrorLine)
 }
 
 // printRecords lists the agent's records as they are.
 func (x *explanation) printRecords(e Env) {
 	if len(x.Running) > 0 {
-		e.printf("\n")
-		pairs(e.Stdout, lists.Map(x.Running, func(r api.RunningRun) [2]string { return runningRow(r, x.zone) }))
+		e.Printf("\n")
+		Pairs(e.Stdout, lists.Map(x.Running, func(r api.RunningRun) [2]string { return runningRow(r, x.zone) }))
 	}
-	e.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, lists.Map(x.Decisions, func(d api.Decision) []string {
-		firings := x.zone.convert(firingsText(d.First, d.Firing, int64(d.Count)))
-		return []string{firings, d.Trigger, d.Outcome, d.Code, string(d.Owner), x.zone.convert(d.Reason)}
+	e.PrintSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, lists.Map(x.Decisions, func(d api.Decision) []string {
+		firings := x.zone.Convert(firingsText(d.First, d.Firing, int64(d.Count)))
+		return []string{firings, d.Trigger, d.Outcome, d.Code, string(d.Owner), x.zone.Convert(d.Reason)}
 	}))
 	printMissed(e, x.Missed, x.zone)
 	printRuns(e, x.Runs, x.zone)
@@ -115,5 +115,5 @@ func (x *explanation) printRecords(e Env) {
 
 // firingsText formats a single firing, or a range of n firings.
 func firingsText(first, last api.Instant, n int64) string {
-	return cmp.Or(spanText(first, last), "at start") + textIf(n > 1, fmt.Sprintf(" (%d)", n))
+	return cmp.Or(Span(first, last), "at start") + If(n > 1, fmt.Sprintf(" (%d)", n))
 }
