@@ -27,18 +27,66 @@ const module = "github.com/yacron2/yacron2"
 // mayImport lists the packages of this module that each package may import. A trailing /... includes
 // subdirectories. A package without an entry fails the test.
 var mayImport = map[string][]string{
-	".":                {"command"},
-	"api":              {}, // other programs import it: nothing internal
-	"command/sshrelay": {"agent/registry"},
-	// Commands reach a running agent through api, so agent/httpapi does not belong here.
+	".":   {"command"},
+	"api": {}, // other programs import it: nothing internal
+
+	// Commands reach a running agent through api, so agent/httpapi does not belong in these rows.
 	"command": {
-		"internal/jobset", "command/sshrelay",
-		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
-		"agent/ownertoken", "agent/registry", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind", "internal/errortext",
-		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
-		"internal/safefile", "internal/sensitive", "internal/shell", "internal/tcpowner", "internal/timetext", "internal/timing", "internal/version",
-		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",
-		"scheduler/container", "scheduler/valuefile", "ui",
+		"command/...", "agent", "internal/lists", "internal/shell", "internal/version", "scheduler/container", "scheduler/run",
+	},
+	// What the commands share. Each of these packages may import only the earlier ones.
+	"command/sshrelay": {"agent/registry"},
+	"command/render":   {"api", "internal/lists"},
+	"command/base": {
+		"command/render", "command/sshrelay", "agent", "agent/config", "agent/ownertoken", "agent/registry", "api",
+		"internal/jobset", "internal/lists", "internal/readfile", "internal/safefile", "internal/shell", "internal/tcpowner",
+		"internal/timetext", "internal/timing", "internal/version", "scheduler/jobspec",
+	},
+	"command/view": {
+		"command/base", "command/render", "agent/health", "api", "election", "internal/jobset", "internal/lazyregexp",
+		"internal/lists", "internal/shell", "internal/timetext", "scheduler/run",
+	},
+	"command/lookup": {
+		"command/base", "command/render", "command/view", "agent/health", "api", "election", "internal/jobset", "internal/lists",
+		"internal/timetext",
+	},
+	// The groups of commands do not import each other.
+	"command/access": {
+		"command/base", "command/render", "command/view", "agent/config", "api", "internal/bind", "internal/lazyregexp",
+		"internal/lists", "internal/pki", "internal/readfile", "internal/safefile", "internal/shell", "ui",
+	},
+	"command/cluster": {
+		"command/base", "command/render", "command/view", "agent", "agent/config", "agent/health", "agent/roster", "api", "election",
+		"internal/bind", "internal/lists", "internal/pki", "internal/readfile", "internal/safefile", "internal/shell",
+	},
+	"command/control": {
+		"command/base", "command/lookup", "command/render", "command/view", "agent/health", "api", "election", "internal/lists",
+		"internal/shell", "internal/timetext", "internal/timing", "scheduler/history", "scheduler/jobspec",
+	},
+	"command/daemon": {"command/base", "agent", "api", "internal/notify", "internal/version"},
+	"command/deploy": {
+		"command/base", "command/lookup", "command/render", "command/view", "agent", "agent/bundle", "agent/config",
+		"agent/describe", "agent/health", "agent/notifier", "api", "election", "internal/jobset", "internal/lists",
+		"internal/readfile", "internal/safefile", "internal/sensitive", "internal/shell", "internal/timetext", "internal/version",
+		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/schedule", "scheduler/valuefile",
+	},
+	"command/nodes": {
+		"command/base", "command/render", "command/view", "agent/health", "api", "internal/lists", "internal/shell",
+	},
+	"command/pause": {
+		"command/base", "command/lookup", "command/render", "command/view", "agent/health", "api", "election", "internal/jobset",
+		"internal/lists", "internal/shell", "internal/timetext",
+	},
+	"command/query": {
+		"command/base", "command/lookup", "command/render", "command/view", "agent/config", "agent/health", "api", "election",
+		"internal/jobset", "internal/lazyregexp", "internal/lists", "internal/shell", "internal/timetext", "internal/timing",
+		"internal/version", "scheduler",
+	},
+	"command/report":   {"command/base", "command/render", "api", "internal/lists"},
+	"command/snapshot": {"command/base", "command/render", "api", "internal/pki", "internal/safefile"},
+	"command/status": {
+		"command/base", "command/render", "command/view", "agent/health", "api", "internal/errortext", "internal/lists",
+		"internal/shell",
 	},
 
 	// Only the agent sees its parts together.
@@ -193,6 +241,11 @@ var testsMayImport = map[string][]string{
 
 	"agent/config":        {"test/lib/configseeds"},
 	"agent/config/syntax": {"test/lib/configseeds"},
+	"command": {
+		"agent/bundle", "agent/config", "agent/health", "agent/registry", "api", "internal/jobset", "internal/readfile",
+		"internal/timetext", "scheduler/history",
+	},
+	"command/status": {"scheduler/jobfiles"},
 
 	"scheduler/history/archive": {"core"},
 	"scheduler/ledger":          {"agent/config", "agent/health", "agent/repair", "api", "scheduler"},
@@ -211,7 +264,7 @@ var testsMayImport = map[string][]string{
 	"test/e2e":             {"test/lib/testcluster", "test/lib/netcluster", "test/lib/smtptest", "api", "election", "scheduler", "scheduler/history", "internal/lists"},
 	"agent/audit/trail":    {"scheduler/schedule"},
 	"test/chaos":           {"api", "test/chaos/judge", "test/lib/testcluster", "test/lib/netcluster", "test/lib/realstore"},
-	"test/agentsim":        {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "core", "gossip/states", "internal/lists", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "scheduler/run/cgroup", "test/chaos/judge", "test/lib/simnet"},
+	"test/agentsim":        {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "command/base", "core", "gossip/states", "internal/lists", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "scheduler/run/cgroup", "test/chaos/judge", "test/lib/simnet"},
 	"test/backends":        {"test/lib/testcluster", "test/lib/saveddata", "test/lib/realstore", "api"},
 	"test/fleet":           {"agent", "agent/config", "api", "command", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "internal/lists", "test/lib/testcluster"},
 	"test/nettest":         {"test/lib/testcluster", "test/lib/netcluster", "api", "election"},

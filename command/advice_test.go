@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
-
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/view"
 )
 
 // peered is the healthy cluster of three with one change to it, and to its second peer.
@@ -78,7 +78,7 @@ func TestAdvice(t *testing.T) {
 		{"no cluster", func(c *api.Cluster, _ *api.Peer) { *c = api.Cluster{Error: "listen"} }, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got := Advice(peered(test.change))
+			got := view.Advice(peered(test.change))
 			if len(got) != len(test.want) {
 				t.Fatalf("got %q, want %q", got, test.want)
 			}
@@ -108,8 +108,8 @@ func TestAdviceIsShown(t *testing.T) {
 		code             int
 		told             bool
 	}{
-		{"members", well, ExitOK, false}, {"members", ill, ExitOK, true}, {"members", headless, ExitOK, true},
-		{"leader", well, ExitOK, false}, {"leader", ill, ExitOK, false}, {"leader", headless, ExitNo, true},
+		{"members", well, base.ExitOK, false}, {"members", ill, base.ExitOK, true}, {"members", headless, base.ExitOK, true},
+		{"leader", well, base.ExitOK, false}, {"leader", ill, base.ExitOK, false}, {"leader", headless, base.ExitNo, true},
 	} {
 		for _, form := range []string{"table", "json"} {
 			r := run(t, nil, test.command, "-format="+form, "-address", test.address)
@@ -122,19 +122,5 @@ func TestAdviceIsShown(t *testing.T) {
 				t.Errorf("%s as %s: told is %v:\n%s", test.command, form, told, r.out)
 			}
 		}
-	}
-}
-
-func TestStatusNamesAnEnvFileThatDiffers(t *testing.T) {
-	migrate := api.ChangedJob{Job: "migrate", Keys: []string{"environment"}, EnvFile: "/srv/app/.env"}
-	differences := []api.Differences{{Node: "b", Changed: []api.ChangedJob{migrate}}, {Node: "c", Changed: []api.ChangedJob{migrate}}}
-	assert.Contains(t, envFileAdvice(differences), "these jobs: migrate (env_file /srv/app/.env). ", "advice")
-
-	for name, other := range map[string]api.Differences{
-		"missing job":  {Missing: []string{"backup"}},
-		"no env_file":  {Changed: []api.ChangedJob{{Job: "backup", Keys: []string{"environment"}}}},
-		"a second key": {Changed: []api.ChangedJob{{Job: "migrate", Keys: []string{"command", "environment"}, EnvFile: "/srv/app/.env"}}},
-	} {
-		assert.Empty(t, envFileAdvice([]api.Differences{differences[0], other}), "advice with %s", name)
 	}
 }

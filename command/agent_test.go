@@ -4,9 +4,7 @@ package command
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -19,7 +17,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -27,6 +24,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -168,14 +166,14 @@ const daily = `  - name: daily
 func TestAgentStops(t *testing.T) {
 	for _, s := range []os.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		p, _, address := startAgent(t, daily)
-		run(t, nil, "members", "-address", address).expect(t, ExitOK, []string{"no cluster"}, nil)
-		run(t, nil, "leader", "-address", address).expect(t, ExitNo, []string{"no cluster"}, nil)
+		run(t, nil, "members", "-address", address).expect(t, base.ExitOK, []string{"no cluster"}, nil)
+		run(t, nil, "leader", "-address", address).expect(t, base.ExitNo, []string{"no cluster"}, nil)
 		p.signal(s)
-		r := p.exits(ExitOK)
+		r := p.exits(base.ExitOK)
 		if r.out != "" {
 			t.Errorf("%v: standard output has %q", s, r.out)
 		}
-		run(t, nil, "members", "-address", address).expect(t, ExitFailed, nil, []string{"cannot reach an agent"})
+		run(t, nil, "members", "-address", address).expect(t, base.ExitFailed, nil, []string{"cannot reach an agent"})
 	}
 }
 
@@ -197,7 +195,7 @@ func TestAgentAwaitsJobs(t *testing.T) {
 	if err := os.WriteFile(fifo, []byte("in peace\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := p.exits(ExitOK); !strings.Contains(r.out, "ended in peace") {
+	if r := p.exits(base.ExitOK); !strings.Contains(r.out, "ended in peace") {
 		t.Errorf("standard output has %q", r.out)
 	}
 }
@@ -212,7 +210,7 @@ func TestAgentSecondSignalCancels(t *testing.T) {
 	p.signal(syscall.SIGTERM)
 	p.await("stopping")
 	p.signalAgain(syscall.SIGTERM)
-	if r := p.exits(ExitOK); !strings.Contains(r.out, "told to end") {
+	if r := p.exits(base.ExitOK); !strings.Contains(r.out, "told to end") {
 		t.Errorf("standard output has %q", r.out)
 	}
 }
@@ -240,7 +238,7 @@ func TestAgentThirdSignalEnds(t *testing.T) {
 	p.signalAgain(syscall.SIGINT)
 	p.await("cancelling running jobs")
 	p.signalAgain(syscall.SIGINT)
-	if r := p.exits(ExitFailed); !strings.Contains(r.err, "without waiting for running jobs") {
+	if r := p.exits(base.ExitFailed); !strings.Contains(r.err, "without waiting for running jobs") {
 		t.Errorf("standard error has %q", r.err)
 	}
 	if err := syscall.Kill(pid, 0); err != nil {
@@ -288,11 +286,11 @@ func TestAgentReloads(t *testing.T) {
 	assert.Equal(t, api.ConfigFailed, failed.State, "state after the failed reload")
 	assert.Equal(t, before.JobSetID, failed.JobSetID, "job-set ID after the failed reload")
 	assert.NotEmpty(t, failed.Errors, "errors of the failed reload")
-	env := map[string]string{EnvAddress: address}
-	run(t, env, "reload").expect(t, ExitFailed, nil, []string{filepath.Join(dir, "jobs.yaml") + ":3:5: error: ", "did you mean command?", "reload failed, the old"})
+	env := map[string]string{base.EnvAddress: address}
+	run(t, env, "reload").expect(t, base.ExitFailed, nil, []string{filepath.Join(dir, "jobs.yaml") + ":3:5: error: ", "did you mean command?", "reload failed, the old"})
 
 	rewrite("jobs:\n" + daily + strings.ReplaceAll(daily, "name: daily", "name: other"))
-	run(t, env, "reload").expect(t, ExitOK, []string{"Reloaded: 2 jobs, job set v1:"}, nil)
+	run(t, env, "reload").expect(t, base.ExitOK, []string{"Reloaded: 2 jobs, job set v1:"}, nil)
 	p.signal(syscall.SIGHUP)
 	testutil.Await(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
 	reloaded := status()
@@ -300,7 +298,7 @@ func TestAgentReloads(t *testing.T) {
 	assert.Equal(t, 2, reloaded.Jobs, "jobs after the reload")
 	assert.NotEqual(t, before.JobSetID, reloaded.JobSetID, "job-set ID after the reload")
 	p.signal(syscall.SIGTERM)
-	p.exits(ExitOK)
+	p.exits(base.ExitOK)
 }
 
 // The job commands against a real agent.
@@ -318,24 +316,24 @@ func TestAgentRunsJobs(t *testing.T) {
     schedule: "@daily"
     enabled: false
 `)
-	env := map[string]string{EnvAddress: address}
-	run(t, env, "job", "run", "clean up").expect(t, ExitOK, []string{"Started clean up"}, nil)
+	env := map[string]string{base.EnvAddress: address}
+	run(t, env, "job", "run", "clean up").expect(t, base.ExitOK, []string{"Started clean up"}, nil)
 	testutil.Await(t, "end of the run", func() bool { return strings.Contains(run(t, env, "job", "history", "clean up").out, "failure") })
-	run(t, env, "job", "history", "clean up").expect(t, ExitOK, []string{"1 run kept, 0 success, 1 failure", "manual", "exited with code 3"}, nil)
-	run(t, env, "job", "logs", "clean up").expect(t, ExitOK, []string{"by hand\n"}, nil)
-	run(t, env, "job", "logs", "endless", "-run=1").expect(t, ExitFailed, nil, []string{`endless has no run "1"`})
-	run(t, env, "job", "logs", "endles", "-run=1").expect(t, ExitFailed, nil, []string{`no job "endles"`})
-	run(t, env, "job", "logs", "endless").expect(t, ExitOK, nil, []string{"endless: no run is known"})
-	run(t, env, "job", "run", "endless").expect(t, ExitOK, []string{"Started endless"}, nil)
+	run(t, env, "job", "history", "clean up").expect(t, base.ExitOK, []string{"1 run kept, 0 success, 1 failure", "manual", "exited with code 3"}, nil)
+	run(t, env, "job", "logs", "clean up").expect(t, base.ExitOK, []string{"by hand\n"}, nil)
+	run(t, env, "job", "logs", "endless", "-run=1").expect(t, base.ExitFailed, nil, []string{`endless has no run "1"`})
+	run(t, env, "job", "logs", "endles", "-run=1").expect(t, base.ExitFailed, nil, []string{`no job "endles"`})
+	run(t, env, "job", "logs", "endless").expect(t, base.ExitOK, nil, []string{"endless: no run is known"})
+	run(t, env, "job", "run", "endless").expect(t, base.ExitOK, []string{"Started endless"}, nil)
 	p.await("going on")
-	run(t, env, "job", "list").expect(t, ExitOK, []string{"3 jobs, 1 failing, 1 running, 1 disabled", "running, pid ", "failure (3) "}, nil)
-	run(t, env, "job", "cancel", "endless").expect(t, ExitOK, []string{"Cancelled endless"}, nil)
-	run(t, env, "job", "cancel", "endless").expect(t, ExitFailed, nil, []string{"request failed: job 'endless' is not running"})
-	run(t, env, "job", "show", "endless").expect(t, ExitOK, []string{"cancelled"}, nil)
-	run(t, env, "job", "run", "off").expect(t, ExitFailed, nil, []string{"request failed: job 'off' is disabled"})
-	run(t, env, "job", "run", "clean-up").expect(t, ExitFailed, nil, []string{`no job "clean-up", did you mean "clean up"?`})
+	run(t, env, "job", "list").expect(t, base.ExitOK, []string{"3 jobs, 1 failing, 1 running, 1 disabled", "running, pid ", "failure (3) "}, nil)
+	run(t, env, "job", "cancel", "endless").expect(t, base.ExitOK, []string{"Cancelled endless"}, nil)
+	run(t, env, "job", "cancel", "endless").expect(t, base.ExitFailed, nil, []string{"request failed: job 'endless' is not running"})
+	run(t, env, "job", "show", "endless").expect(t, base.ExitOK, []string{"cancelled"}, nil)
+	run(t, env, "job", "run", "off").expect(t, base.ExitFailed, nil, []string{"request failed: job 'off' is disabled"})
+	run(t, env, "job", "run", "clean-up").expect(t, base.ExitFailed, nil, []string{`no job "clean-up", did you mean "clean up"?`})
 	p.signal(syscall.SIGTERM)
-	p.exits(ExitOK)
+	p.exits(base.ExitOK)
 }
 
 // A follower that is behind gets the rest of a run, also if a newer run has replaced its lines in memory.
@@ -352,14 +350,14 @@ func TestFollowerOfEarlierRun(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			env := runningAgent(t, tt.settings+"\njobs: [{name: a, command: seq 150, captureStdout: true, schedule: '0 3 1 1 * 2098'}]\n")
 			for range 2 {
-				run(t, env, "job", "run", "-wait", "a").expect(t, ExitOK, []string{"150\n"}, nil)
+				run(t, env, "job", "run", "-wait", "a").expect(t, base.ExitOK, []string{"150\n"}, nil)
 			}
 			var runs api.Runs
 			if err := json.Unmarshal([]byte(run(t, env, "job", "history", "-format=json", "a").out), &runs); err != nil {
 				t.Fatal(err)
 			}
 			id := runs.Runs[0].ID
-			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+env[EnvAddress]+"/jobs/a/runs/"+id+"/logs", nil)
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+env[base.EnvAddress]+"/jobs/a/runs/"+id+"/logs", nil)
 			r.Header, r.Close = http.Header{"Authorization": {"Bearer read"}, "Last-Event-Id": {fmt.Sprint(id, "-", tt.after)}}, true
 			answer, err := new(http.Transport).RoundTrip(r)
 			if err != nil {
@@ -377,10 +375,10 @@ func TestFollowerOfEarlierRun(t *testing.T) {
 
 func TestAgentDoesNotStart(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": badJobs})
-	run(t, nil, "agent", "-config-dir", dir).expect(t, ExitFailed, nil,
+	run(t, nil, "agent", "-config-dir", dir).expect(t, base.ExitFailed, nil,
 		[]string{filepath.Join(dir, "a.yaml") + ":3:5: error: ", "  3 |     comand: ***\n", "error: the configuration is not valid: "})
-	run(t, nil, "-c", dir).expect(t, ExitFailed, nil, []string{"hint: ", "error: the configuration is not valid: "})
-	run(t, nil, "agent").expect(t, ExitFailed, nil, []string{"error: no configuration found: ", "yacron2 agent -dev"})
+	run(t, nil, "-c", dir).expect(t, base.ExitFailed, nil, []string{"hint: ", "error: the configuration is not valid: "})
+	run(t, nil, "agent").expect(t, base.ExitFailed, nil, []string{"error: no configuration found: ", "yacron2 agent -dev"})
 }
 
 // The Python daemon's command line has no command.
@@ -389,7 +387,7 @@ func TestAgentOldForm(t *testing.T) {
 	p := start(t, "-c", dir, "-l", "DEBUG")
 	p.await("started")
 	p.signal(syscall.SIGTERM)
-	if r := p.exits(ExitOK); !strings.Contains(r.err, "the current form is: yacron2 agent -config-dir "+dir+" -log-level debug") {
+	if r := p.exits(base.ExitOK); !strings.Contains(r.err, "the current form is: yacron2 agent -config-dir "+dir+" -log-level debug") {
 		t.Errorf("standard error has %q", r.err)
 	}
 }
@@ -402,7 +400,7 @@ func TestAgentMisuse(t *testing.T) {
 		"does not read or write files":                   {"-dev", "-data-dir=x"},
 		"omit the paths":                                 {"-dev", "x"},
 	} {
-		run(t, nil, append([]string{"agent"}, args...)...).expect(t, ExitMisuse, nil, []string{want, "hint: yacron2 agent -help"})
+		run(t, nil, append([]string{"agent"}, args...)...).expect(t, base.ExitMisuse, nil, []string{want, "hint: yacron2 agent -help"})
 	}
 }
 
@@ -429,136 +427,8 @@ func TestDevPortTaken(t *testing.T) {
 	if l, err := net.Listen("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")); err == nil {
 		defer l.Close()
 	}
-	r := start(t, "agent", "-dev").exits(ExitFailed)
+	r := start(t, "agent", "-dev").exits(base.ExitFailed)
 	if !strings.HasPrefix(r.out, "This is yacron2 in development mode") || !strings.Contains(r.err, "another process is listening on "+api.DefaultAddress) {
 		t.Errorf("got %+v", r)
 	}
-}
-
-// fakeAgent is an agent whose reloads and stop end when the test says so.
-type fakeAgent struct {
-	reloading, cancelled chan struct{}
-	reload               chan struct{}
-	stopping             chan struct{}
-	stop                 chan error
-}
-
-func newFakeAgent() *fakeAgent {
-	return &fakeAgent{
-		reloading: make(chan struct{}), cancelled: make(chan struct{}), reload: make(chan struct{}),
-		stopping: make(chan struct{}), stop: make(chan error),
-	}
-}
-
-func (p *fakeAgent) Reload(context.Context) error {
-	p.reloading <- struct{}{}
-	<-p.reload
-	return errors.New("ignored: it is logged by the agent")
-}
-
-func (p *fakeAgent) Stop(context.Context) error {
-	p.stopping <- struct{}{}
-	return <-p.stop
-}
-
-func (p *fakeAgent) Leave(context.Context) error   { return errors.ErrUnsupported }
-func (p *fakeAgent) Upgrade(context.Context) error { return errors.ErrUnsupported }
-
-func (p *fakeAgent) CancelRunning() { p.cancelled <- struct{}{} }
-
-// supervised starts supervise and returns where its result arrives.
-func supervised(p *fakeAgent, signals <-chan os.Signal) <-chan error {
-	ended := make(chan error)
-	go func() { ended <- supervise(p, signals, nil, func() {}) }()
-	return ended
-}
-
-func TestSupervise(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		broken := errors.New("broken")
-		p, signals := newFakeAgent(), make(chan os.Signal)
-		ended := supervised(p, signals)
-		signals <- syscall.SIGHUP
-		<-p.reloading
-		// Signals during a reload cause one more reload, and a stop does not wait for it.
-		for range 5 {
-			signals <- syscall.SIGHUP
-		}
-		signals <- syscall.SIGTERM
-		<-p.stopping
-		signals <- syscall.SIGHUP
-		p.reload <- struct{}{}
-		<-p.reloading
-		p.reload <- struct{}{}
-		<-time.After(sameSignal)
-		signals <- syscall.SIGINT
-		<-p.cancelled
-		p.stop <- broken
-		if err := <-ended; !errors.Is(err, broken) {
-			t.Errorf("got %v", err)
-		}
-	})
-}
-
-// Signals to stop within a moment count as one, however many supervisors send them.
-func TestSuperviseCountsTogether(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, signals := newFakeAgent(), make(chan os.Signal)
-		ended := supervised(p, signals)
-		shower := func() {
-			for range 10 {
-				signals <- syscall.SIGTERM
-				signals <- syscall.SIGINT
-				<-time.After((sameSignal - 1) / 10)
-			}
-		}
-		shower()
-		<-p.stopping
-		select {
-		case <-p.cancelled:
-			t.Error("jobs are cancelled at the first signal")
-		case <-time.After(time.Hour):
-		}
-		go shower()
-		<-p.cancelled
-		<-time.After(time.Hour)
-		p.stop <- nil
-		if err := <-ended; err != nil {
-			t.Errorf("got %v", err)
-		}
-	})
-}
-
-func TestSuperviseLeavesAReloadThatHangs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, signals := newFakeAgent(), make(chan os.Signal)
-		ended := supervised(p, signals)
-		signals <- syscall.SIGHUP
-		<-p.reloading
-		signals <- syscall.SIGTERM
-		<-p.stopping
-		p.stop <- agent.ErrStopHangs
-		if err := <-ended; !errors.Is(err, agent.ErrStopHangs) {
-			t.Errorf("got %v", err)
-		}
-		p.reload <- struct{}{}
-	})
-}
-
-func TestSuperviseAbandons(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, signals := newFakeAgent(), make(chan os.Signal)
-		ended := supervised(p, signals)
-		signals <- syscall.SIGTERM
-		<-p.stopping
-		<-time.After(sameSignal)
-		signals <- syscall.SIGTERM
-		<-p.cancelled
-		<-time.After(sameSignal)
-		signals <- syscall.SIGTERM
-		if err := <-ended; !errors.Is(err, errAbandoned) {
-			t.Errorf("got %v", err)
-		}
-		p.stop <- nil // lets the goroutine that stops end
-	})
 }

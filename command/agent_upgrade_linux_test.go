@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -21,7 +22,7 @@ func TestUpgradeChecksTheDataDirOption(t *testing.T) {
 	dir := configDir(t, map[string]string{"signers": testutil.PublicKeys(t, key), "node.yaml": "apply: {signers: signers}\nweb: {listen: ['" + address + "']}\n"})
 	p := start(t, "agent", "-config-dir", dir, "-data-dir", t.TempDir())
 	p.await("started")
-	runApply(map[string]string{EnvAddress: address}, "", "-auto-approve", "-key", key, jobsDir(t, oneJob)).expect(t, ExitOK, []string{"Applied version 1"}, nil)
+	runApply(map[string]string{base.EnvAddress: address}, "", "-auto-approve", "-key", key, jobsDir(t, oneJob)).expect(t, base.ExitOK, []string{"Applied version 1"}, nil)
 	if err := os.WriteFile(filepath.Join(dir, "same.yaml"), []byte(oneJob), 0o600); err != nil {
 		t.Fatal(err)
 	}

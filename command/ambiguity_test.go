@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -27,23 +28,23 @@ func TestAmbiguousFileStartsAndIsReported(t *testing.T) {
 	write := func(name, text string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	run(t, nil, "validate", dir).expect(t, ExitFailed, nil, []string{"odd.yaml:1:", bothReadings})
-	run(t, nil, "next", "-n=1", dir).expect(t, ExitOK, []string{"2098-06-13"}, nil)
+	run(t, nil, "validate", dir).expect(t, base.ExitFailed, nil, []string{"odd.yaml:1:", bothReadings})
+	run(t, nil, "next", "-n=1", dir).expect(t, base.ExitOK, []string{"2098-06-13"}, nil)
 	assert.NoError(t, agent.Check(agent.Options{ConfigDirs: []string{dir}}), "the check before an upgrade in place")
 
 	env := agentIn(t, dir)
-	run(t, env, "plan", dir).expect(t, ExitFailed, nil, []string{bothReadings})
-	run(t, env, "run", "-wait", "odd").requireCode(t, ExitOK)
+	run(t, env, "plan", dir).expect(t, base.ExitFailed, nil, []string{bothReadings})
+	run(t, env, "run", "-wait", "odd").requireCode(t, base.ExitOK)
 	assert.Contains(t, run(t, env, "status").out, "A setting is ambiguous", "status after the start")
 
 	write("more.yaml", oneJob)
-	run(t, env, "reload").expect(t, ExitOK, []string{"2 jobs"}, []string{bothReadings})
+	run(t, env, "reload").expect(t, base.ExitOK, []string{"2 jobs"}, []string{bothReadings})
 	write("odd.yaml", strings.Replace(ambiguousJob, "13", "14", 1))
-	run(t, env, "reload").expect(t, ExitFailed, nil, []string{bothReadings})
+	run(t, env, "reload").expect(t, base.ExitFailed, nil, []string{bothReadings})
 	assert.Contains(t, run(t, env, "status").out, "A setting is ambiguous", "status after the refused reload")
 
 	write("odd.yaml", "defaults: {dayMatch: and}\n"+ambiguousJob)
-	run(t, env, "reload").requireCode(t, ExitOK)
+	run(t, env, "reload").requireCode(t, base.ExitOK)
 	assert.NotContains(t, run(t, env, "status").out, "ambiguous", "status after the correction")
 }
 
@@ -52,15 +53,15 @@ func TestAmbiguousVersionCanBeRolledBackTo(t *testing.T) {
 	env, _ := applyingAgent(t, file)
 	apply := func(args ...string) result { return runApply(env, "", append(args, "-auto-approve", "-key", file)...) }
 	dir := jobsDir(t, ambiguousJob)
-	apply(dir).expect(t, ExitFailed, nil, []string{bothReadings})
-	run(t, nil, "validate", "-bundle", dir).expect(t, ExitFailed, nil, []string{bothReadings})
+	apply(dir).expect(t, base.ExitFailed, nil, []string{bothReadings})
+	run(t, nil, "validate", "-bundle", dir).expect(t, base.ExitFailed, nil, []string{bothReadings})
 
 	// Sign the files without a check, as the previous release would have.
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	key, err := ssh.ParsePrivateKey(text)
 	require.NoError(t, err)
-	client, err := api.NewClient(api.ClientConfig{Address: env[EnvAddress], Token: env[EnvToken]})
+	client, err := api.NewClient(api.ClientConfig{Address: env[base.EnvAddress], Token: env[base.EnvToken]})
 	require.NoError(t, err)
 	status, err := client.ApplyStatus(t.Context())
 	require.NoError(t, err)
@@ -73,7 +74,7 @@ func TestAmbiguousVersionCanBeRolledBackTo(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, first.Applied, "the first version should be applied")
 
-	apply(jobsDir(t, oneJob)).expect(t, ExitOK, []string{"- odd", "Applied version 2"}, nil)
-	apply("-rollback=1", "-token=admin").expect(t, ExitOK, []string{"+ odd", "Applied version 3"}, []string{bothReadings})
+	apply(jobsDir(t, oneJob)).expect(t, base.ExitOK, []string{"- odd", "Applied version 2"}, nil)
+	apply("-rollback=1", "-token=admin").expect(t, base.ExitOK, []string{"+ odd", "Applied version 3"}, []string{bothReadings})
 	assert.Contains(t, run(t, env, "status").out, "A setting is ambiguous", "status after the rollback")
 }

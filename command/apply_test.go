@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -33,7 +33,7 @@ func applyingAgent(t *testing.T, keys ...string) (env map[string]string, signers
 // runApply runs the command at the real time, which signatures need, with some input.
 func runApply(env map[string]string, input string, args ...string) result {
 	var out, err bytes.Buffer
-	code := Run(append([]string{"apply"}, args...), Env{
+	code := Run(append([]string{"apply"}, args...), base.Env{
 		Stdin: strings.NewReader(input), Stdout: &out, Stderr: &err, Now: time.Now,
 		Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return false },
 	})
@@ -49,30 +49,30 @@ func TestApply(t *testing.T) {
 	ann, bob := testutil.SSHKey(t, "ann"), testutil.SSHKey(t, "bob", "-t", "rsa", "-b", "2048")
 	env, signers := applyingAgent(t, ann, bob)
 	one, two := jobsDir(t, oneJob), jobsDir(t, twoJobs)
-	runApply(env, "", "-history").expect(t, ExitOK, []string{"No version was applied yet"}, nil)
-	runApply(env, "no\n", "-key", ann, one).expect(t, ExitFailed, []string{"+ one"}, []string{"Type yes", "cancelled"})
-	runApply(env, "", "-key", ann, one).expect(t, ExitFailed, []string{"+ one"}, []string{"pass -auto-approve"})
-	runApply(env, "yes\n", "-key", ann, "-m", "first \x1b[2J", one).expect(t, ExitOK, []string{"1 to add, 0 to change, 0 to remove", "Applied version 1 on a.\n"}, []string{"as version 1"})
-	runApply(env, "", "-key", ann, one).expect(t, ExitOK, []string{"No changes: version 1"}, nil)
-	run(t, env, "plan", "-detailed-exitcode", one).expect(t, ExitOK, []string{"No changes"}, nil)
-	run(t, env, "job", "run", "-wait", "one").requireCode(t, ExitOK)
-	run(t, env, "job", "history", "-format=json", "one").expect(t, ExitOK, []string{`"version": 1`}, nil)
+	runApply(env, "", "-history").expect(t, base.ExitOK, []string{"No version was applied yet"}, nil)
+	runApply(env, "no\n", "-key", ann, one).expect(t, base.ExitFailed, []string{"+ one"}, []string{"Type yes", "cancelled"})
+	runApply(env, "", "-key", ann, one).expect(t, base.ExitFailed, []string{"+ one"}, []string{"pass -auto-approve"})
+	runApply(env, "yes\n", "-key", ann, "-m", "first \x1b[2J", one).expect(t, base.ExitOK, []string{"1 to add, 0 to change, 0 to remove", "Applied version 1 on a.\n"}, []string{"as version 1"})
+	runApply(env, "", "-key", ann, one).expect(t, base.ExitOK, []string{"No changes: version 1"}, nil)
+	run(t, env, "plan", "-detailed-exitcode", one).expect(t, base.ExitOK, []string{"No changes"}, nil)
+	run(t, env, "job", "run", "-wait", "one").requireCode(t, base.ExitOK)
+	run(t, env, "job", "history", "-format=json", "one").expect(t, base.ExitOK, []string{`"version": 1`}, nil)
 
 	// ssh-agent has a key that the node does not accept, and then one that it does.
 	env["SSH_AUTH_SOCK"] = testutil.SSHAgent(t, testutil.SSHKey(t, "other"), bob)
-	runApply(env, "", "-auto-approve", "-format=json", two).expect(t, ExitOK, []string{`"applied": true`, `"action": "add"`}, nil)
-	run(t, env, "job", "list").expect(t, ExitOK, []string{"own", "one", "two"}, nil)
-	runApply(env, "", "-history").expect(t, ExitOK, []string{"Cluster ", "bob     SHA256:", `first \x1b[2J`}, nil)
+	runApply(env, "", "-auto-approve", "-format=json", two).expect(t, base.ExitOK, []string{`"applied": true`, `"action": "add"`}, nil)
+	run(t, env, "job", "list").expect(t, base.ExitOK, []string{"own", "one", "two"}, nil)
+	runApply(env, "", "-history").expect(t, base.ExitOK, []string{"Cluster ", "bob     SHA256:", `first \x1b[2J`}, nil)
 
-	runApply(env, "", "-auto-approve", "-rollback=1").expect(t, ExitFailed, nil, []string{"which is not yours"})
-	runApply(env, "", "-auto-approve", "-rollback=9").expect(t, ExitFailed, nil, []string{"does not keep version 9"})
-	runApply(env, "", "-auto-approve", "-rollback=1", "-signers", signers).expect(t, ExitOK, []string{"Applied version 3"}, []string{"cannot show a plan"})
-	runApply(env, "", "-auto-approve", "-rollback=2", "-token=admin", "-key", bob+".pub").expect(t, ExitOK, []string{"+ two", "Applied version 4"}, []string{"Version 2 was signed"})
+	runApply(env, "", "-auto-approve", "-rollback=1").expect(t, base.ExitFailed, nil, []string{"which is not yours"})
+	runApply(env, "", "-auto-approve", "-rollback=9").expect(t, base.ExitFailed, nil, []string{"does not keep version 9"})
+	runApply(env, "", "-auto-approve", "-rollback=1", "-signers", signers).expect(t, base.ExitOK, []string{"Applied version 3"}, []string{"cannot show a plan"})
+	runApply(env, "", "-auto-approve", "-rollback=2", "-token=admin", "-key", bob+".pub").expect(t, base.ExitOK, []string{"+ two", "Applied version 4"}, []string{"Version 2 was signed"})
 
 	dir := filepath.Join(t.TempDir(), "new")
-	runApply(env, "", "-export", dir).expect(t, ExitFailed, nil, []string{"admin"})
-	runApply(env, "", "-token=admin", "-export", dir).expect(t, ExitOK, []string{"Wrote 1 file of version 4"}, nil)
-	runApply(env, "", "-token=admin", "-export", dir).expect(t, ExitFailed, nil, []string{"not an empty directory"})
+	runApply(env, "", "-export", dir).expect(t, base.ExitFailed, nil, []string{"admin"})
+	runApply(env, "", "-token=admin", "-export", dir).expect(t, base.ExitOK, []string{"Wrote 1 file of version 4"}, nil)
+	runApply(env, "", "-token=admin", "-export", dir).expect(t, base.ExitFailed, nil, []string{"not an empty directory"})
 	if text, err := os.ReadFile(filepath.Join(dir, "jobs.yaml")); string(text) != twoJobs {
 		t.Errorf("exported %q, %v", text, err)
 	}
@@ -81,13 +81,13 @@ func TestApply(t *testing.T) {
 	if err := os.WriteFile(signers, []byte(testutil.PublicKeys(t, ann)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, env, "reload").expect(t, ExitOK, []string{"3 jobs"}, []string{""})
-	runApply(env, "", "-auto-approve", two).expect(t, ExitFailed, nil, []string{"none of the 2 keys in ssh-agent is an accepted signing key"})
+	run(t, env, "reload").expect(t, base.ExitOK, []string{"3 jobs"}, []string{""})
+	runApply(env, "", "-auto-approve", two).expect(t, base.ExitFailed, nil, []string{"none of the 2 keys in ssh-agent is an accepted signing key"})
 	key, err := os.ReadFile(ann)
 	if err := errors.Join(err, os.WriteFile(ann, append([]byte("\ufeff"), bytes.ReplaceAll(key, []byte("\n"), []byte("\r\n"))...), 0o600)); err != nil { // as Notepad saves it
 		t.Fatal(err)
 	}
-	runApply(env, "", "-auto-approve", "-key", ann, two).expect(t, ExitOK, []string{"No job changes", "Applied version 5"}, nil)
+	runApply(env, "", "-auto-approve", "-key", ann, two).expect(t, base.ExitOK, []string{"No job changes", "Applied version 5"}, nil)
 }
 
 func TestApplyFails(t *testing.T) {
@@ -99,39 +99,39 @@ func TestApplyFails(t *testing.T) {
 		code int
 		err  string
 	}{
-		{nil, ExitMisuse, "exactly one of"},
-		{[]string{"-key", ann, one, one}, ExitFailed, "has the same path"},
-		{[]string{"-history", one}, ExitMisuse, "exactly one of"},
-		{[]string{"-rollback=0"}, ExitMisuse, "number of a version"},
-		{[]string{"-signers=x", one}, ExitMisuse, "requires -rollback"},
-		{[]string{"-m", strings.Repeat("x", 501), one}, ExitMisuse, "500 characters"},
-		{[]string{"-format=json", one}, ExitMisuse, "requires -auto-approve"},
-		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, ExitMisuse, "must be a directory"},
-		{[]string{"-address", nobody, one}, ExitFailed, "is it running?"},
-		{[]string{"-address", runningAgent(t, oneJob)[EnvAddress], one}, ExitFailed, "no apply section"},
-		{[]string{"-cluster=staging", one}, ExitFailed, `not in "staging"`},
-		{[]string{one}, ExitFailed, "SSH_AUTH_SOCK is not set"},
-		{[]string{"-key", signers + "x", one}, ExitFailed, "-key"},
-		{[]string{"-key", filepath.Join(one, "jobs.yaml"), one}, ExitFailed, "not an SSH key"},
-		{[]string{"-key", locked, one}, ExitFailed, "the key has a passphrase"},
-		{[]string{"-key", ann + ".pub", one}, ExitFailed, "must be in ssh-agent"},
-		{[]string{"-key", testutil.SSHKey(t, "other"), one}, ExitFailed, "does not accept the key"},
-		{[]string{"-key", ann, t.TempDir()}, ExitFailed, "has no files"},
-		{[]string{"-key", ann, jobsDir(t, "logLevel: debug")}, ExitFailed, "belongs to the host"},
-		{[]string{"-key", ann, jobsDir(t, strings.Replace(oneJob, "one", "own", 1))}, ExitFailed, `has a job "own" in its own configuration`},
-		{[]string{"-token=admin", "-export", t.TempDir()}, ExitFailed, "no version"},
+		{nil, base.ExitMisuse, "exactly one of"},
+		{[]string{"-key", ann, one, one}, base.ExitFailed, "has the same path"},
+		{[]string{"-history", one}, base.ExitMisuse, "exactly one of"},
+		{[]string{"-rollback=0"}, base.ExitMisuse, "number of a version"},
+		{[]string{"-signers=x", one}, base.ExitMisuse, "requires -rollback"},
+		{[]string{"-m", strings.Repeat("x", 501), one}, base.ExitMisuse, "500 characters"},
+		{[]string{"-format=json", one}, base.ExitMisuse, "requires -auto-approve"},
+		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, base.ExitMisuse, "must be a directory"},
+		{[]string{"-address", nobody, one}, base.ExitFailed, "is it running?"},
+		{[]string{"-address", runningAgent(t, oneJob)[base.EnvAddress], one}, base.ExitFailed, "no apply section"},
+		{[]string{"-cluster=staging", one}, base.ExitFailed, `not in "staging"`},
+		{[]string{one}, base.ExitFailed, "SSH_AUTH_SOCK is not set"},
+		{[]string{"-key", signers + "x", one}, base.ExitFailed, "-key"},
+		{[]string{"-key", filepath.Join(one, "jobs.yaml"), one}, base.ExitFailed, "not an SSH key"},
+		{[]string{"-key", locked, one}, base.ExitFailed, "the key has a passphrase"},
+		{[]string{"-key", ann + ".pub", one}, base.ExitFailed, "must be in ssh-agent"},
+		{[]string{"-key", testutil.SSHKey(t, "other"), one}, base.ExitFailed, "does not accept the key"},
+		{[]string{"-key", ann, t.TempDir()}, base.ExitFailed, "has no files"},
+		{[]string{"-key", ann, jobsDir(t, "logLevel: debug")}, base.ExitFailed, "belongs to the host"},
+		{[]string{"-key", ann, jobsDir(t, strings.Replace(oneJob, "one", "own", 1))}, base.ExitFailed, `has a job "own" in its own configuration`},
+		{[]string{"-token=admin", "-export", t.TempDir()}, base.ExitFailed, "no version"},
 	} {
 		runApply(env, "yes\n", test.args...).expect(t, test.code, nil, []string{test.err})
 	}
 
 	missing := jobsDir(t, "defaults: {onFailure: {report: {slack: {url: {fromFile: /does/not/exist}}}}}\n"+oneJob)
-	runApply(env, "yes\n", "-key", ann, missing).expect(t, ExitFailed, []string{"+ one"}, []string{"node a:", "jobs.yaml:1:", "cannot read the secret file", "nothing has changed"})
+	runApply(env, "yes\n", "-key", ann, missing).expect(t, base.ExitFailed, []string{"+ one"}, []string{"node a:", "jobs.yaml:1:", "cannot read the secret file", "nothing has changed"})
 	if runtime.GOOS != "windows" {
 		if err := os.Chmod(signers, 0o666); err != nil {
 			t.Fatal(err)
 		}
-		run(t, env, "reload").expect(t, ExitOK, []string{"1 job"}, []string{"every account on this machine can change this file"})
-		runApply(env, "yes\n", "-key", ann, one).expect(t, ExitFailed, []string{"+ one"}, []string{"no signing keys are configured"})
+		run(t, env, "reload").expect(t, base.ExitOK, []string{"1 job"}, []string{"every account on this machine can change this file"})
+		runApply(env, "yes\n", "-key", ann, one).expect(t, base.ExitFailed, []string{"+ one"}, []string{"no signing keys are configured"})
 	}
 	var status api.ApplyStatus
 	runApply(env, "", "-history", "-format=json").decode(t, &status)
@@ -144,7 +144,7 @@ func TestRollbackDoesNotTrustTheAgent(t *testing.T) {
 	ann := testutil.SSHKey(t, "ann")
 	env, _ := applyingAgent(t, ann)
 	for _, jobs := range []string{oneJob, twoJobs} {
-		runApply(env, "", "-auto-approve", "-key", ann, jobsDir(t, jobs)).expect(t, ExitOK, []string{"Applied"}, nil)
+		runApply(env, "", "-auto-approve", "-key", ann, jobsDir(t, jobs)).expect(t, base.ExitOK, []string{"Applied"}, nil)
 	}
 	for want, edit := range map[string]func(*api.ApplyStatus){
 		"were signed as version 2":   func(s *api.ApplyStatus) { s.Versions[1].Bundle = s.Versions[0].Bundle },
@@ -158,7 +158,7 @@ func TestRollbackDoesNotTrustTheAgent(t *testing.T) {
 		}
 		edit(&status)
 		address := serve(t, map[string]any{"/apply": status, "/config/jobs": api.Definitions{}, "/apply/versions/1": api.Bundle{Content: []byte("other")}})
-		runApply(env, "yes\n", "-address", address, "-key", ann, "-rollback=1").expect(t, ExitFailed, nil, []string{want})
+		runApply(env, "yes\n", "-address", address, "-key", ann, "-rollback=1").expect(t, base.ExitFailed, nil, []string{want})
 	}
 }
 
@@ -168,8 +168,8 @@ func TestApplyNamesWhatItLeavesOut(t *testing.T) {
 	dir := jobsDir(t, oneJob)
 	testutil.Must(t, os.Rename(jobsDir(t, twoJobs), filepath.Join(dir, "shop")))
 	note := []string{filepath.Join("shop", "jobs.yaml") + ": note: the jobs of this file are not applied"}
-	run(t, nil, "validate", "-strict", "-bundle", dir).expect(t, ExitOK, []string{"Valid: 1 job"}, note)
-	runApply(env, "", "-auto-approve", "-key", key, dir).expect(t, ExitOK, []string{"Applied version 1"}, note)
+	run(t, nil, "validate", "-strict", "-bundle", dir).expect(t, base.ExitOK, []string{"Valid: 1 job"}, note)
+	runApply(env, "", "-auto-approve", "-key", key, dir).expect(t, base.ExitOK, []string{"Applied version 1"}, note)
 }
 
 func TestApplyDryRun(t *testing.T) {
@@ -177,11 +177,11 @@ func TestApplyDryRun(t *testing.T) {
 	env, _ := applyingAgent(t, key)
 	good := jobsDir(t, oneJob)
 	bad := jobsDir(t, "defaults: {environment: [{key: A, fromFile: /does/not/exist}]}\n"+oneJob)
-	runApply(env, "", "-dry-run", "-key", key, good).expect(t, ExitOK, []string{"+ one", "the jobs load on a."}, nil)
-	runApply(env, "", "-dry-run", "-key", key, "-format=json", good).expect(t, ExitOK, []string{`"applied": false`, `"passed": true`}, nil)
-	runApply(env, "", "-dry-run", "-key", key, bad).expect(t, ExitFailed, []string{"+ one"}, []string{"/does/not/exist", "would be rejected"})
-	runApply(env, "", "-dry-run", "-history").expect(t, ExitMisuse, nil, []string{"require a directory"})
-	runApply(env, "", "-history").expect(t, ExitOK, []string{"No version was applied yet"}, nil)
+	runApply(env, "", "-dry-run", "-key", key, good).expect(t, base.ExitOK, []string{"+ one", "the jobs load on a."}, nil)
+	runApply(env, "", "-dry-run", "-key", key, "-format=json", good).expect(t, base.ExitOK, []string{`"applied": false`, `"passed": true`}, nil)
+	runApply(env, "", "-dry-run", "-key", key, bad).expect(t, base.ExitFailed, []string{"+ one"}, []string{"/does/not/exist", "would be rejected"})
+	runApply(env, "", "-dry-run", "-history").expect(t, base.ExitMisuse, nil, []string{"require a directory"})
+	runApply(env, "", "-history").expect(t, base.ExitOK, []string{"No version was applied yet"}, nil)
 }
 
 func TestApplyKeepsToItsProject(t *testing.T) {
@@ -190,18 +190,18 @@ func TestApplyKeepsToItsProject(t *testing.T) {
 	apply := func(args ...string) result { return runApply(env, "", append(args, "-auto-approve", "-key", key)...) }
 	unnamed := jobsDir(t, oneJob)
 	shop := jobsDir(t, "project: shop\n"+oneJob)
-	apply(unnamed).expect(t, ExitOK, []string{"Applied version 1"}, nil)
-	apply(jobsDir(t, "project: ops\n"+oneJob)).expect(t, ExitOK, []string{"Applied version 2"}, nil)
-	apply(jobsDir(t, "project: ops\n"+twoJobs)).expect(t, ExitOK, []string{"Applied version 3"}, nil)
+	apply(unnamed).expect(t, base.ExitOK, []string{"Applied version 1"}, nil)
+	apply(jobsDir(t, "project: ops\n"+oneJob)).expect(t, base.ExitOK, []string{"Applied version 2"}, nil)
+	apply(jobsDir(t, "project: ops\n"+twoJobs)).expect(t, base.ExitOK, []string{"Applied version 3"}, nil)
 
-	apply(shop).expect(t, ExitFailed, nil, []string{`the current project is "ops", and these files name "shop"`})
-	apply(unnamed).expect(t, ExitFailed, nil, []string{"these files name none"})
-	run(t, env, "plan", shop).expect(t, ExitOK, []string{"- two"}, []string{"warning: the applied jobs belong to another project"})
+	apply(shop).expect(t, base.ExitFailed, nil, []string{`the current project is "ops", and these files name "shop"`})
+	apply(unnamed).expect(t, base.ExitFailed, nil, []string{"these files name none"})
+	run(t, env, "plan", shop).expect(t, base.ExitOK, []string{"- two"}, []string{"warning: the applied jobs belong to another project"})
 	// This token cannot read the files of version 1, so the agent must refuse them.
-	apply("-rollback=1").expect(t, ExitFailed, nil, []string{"request failed: the applied jobs belong to another project"})
+	apply("-rollback=1").expect(t, base.ExitFailed, nil, []string{"request failed: the applied jobs belong to another project"})
 
-	apply(shop, "-replace-project").expect(t, ExitOK, []string{"- two", "Applied version 4"}, nil)
-	run(t, nil, "job", "try", "-config-dir", shop, "one").expect(t, ExitOK, nil, []string{"success"})
+	apply(shop, "-replace-project").expect(t, base.ExitOK, []string{"- two", "Applied version 4"}, nil)
+	run(t, nil, "job", "try", "-config-dir", shop, "one").expect(t, base.ExitOK, nil, []string{"success"})
 }
 
 func TestApplyPrintsEachWarningOnce(t *testing.T) {
@@ -209,31 +209,7 @@ func TestApplyPrintsEachWarningOnce(t *testing.T) {
 	env, _ := applyingAgent(t, key)
 	for _, mode := range []string{"-dry-run", "-auto-approve"} {
 		r := runApply(env, "", mode, "-key", key, jobsDir(t, oddJobs))
-		r.requireCode(t, ExitOK)
+		r.requireCode(t, base.ExitOK)
 		assert.Equal(t, 1, strings.Count(r.err, "is the whole week"), "warnings with %s in:\n%s", mode, r.err)
 	}
-}
-
-func TestNodesWithTheSameWarningShareALine(t *testing.T) {
-	common, own := api.Problem{Message: "not a known account"}, api.Problem{Message: "no such zone"}
-	var out strings.Builder
-	printFindings(Env{Stderr: &out}, api.ApplyResult{Applied: true, Nodes: []api.ApplyNode{
-		{Node: "a", Warnings: []api.Problem{common}}, {Node: "b", Warnings: []api.Problem{own, common}},
-	}}, nil)
-	assert.Equal(t, "2 nodes (a, b): 1 warning\nwarning: not a known account\nnode b: 1 warning\nwarning: no such zone\n", out.String(), "warnings of two nodes")
-}
-
-func TestApplySumsUpTheWorkers(t *testing.T) {
-	result := api.ApplyResult{Applied: true, Version: 2, Nodes: []api.ApplyNode{{Node: "a", Version: 2}}}
-	for n := 10; n < 40; n++ {
-		node := api.ApplyNode{Node: fmt.Sprint("web", n), Behind: true, Unreachable: n < 35, Version: 1}
-		if !node.Unreachable {
-			node.Warnings = []api.Problem{{Job: "backup", Message: "the account is missing on " + node.Node}}
-		}
-		result.Nodes = append(result.Nodes, node)
-	}
-	result.Nodes[len(result.Nodes)-1].Error = "the disk is full"
-	var out strings.Builder
-	printApplied(Env{Stdout: &out, Stderr: &out}, result, nil)
-	golden(t, "apply-large.txt", out.String())
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestAudit(t *testing.T) {
@@ -23,25 +24,25 @@ func TestAudit(t *testing.T) {
 		},
 	}
 	audit := func(args ...string) result {
-		return run(t, map[string]string{EnvAddress: serve(t, map[string]any{"/audit": answer})}, append([]string{"audit"}, args...)...)
+		return run(t, map[string]string{base.EnvAddress: serve(t, map[string]any{"/audit": answer})}, append([]string{"audit"}, args...)...)
 	}
-	audit("-from=1d").expect(t, ExitOK, []string{"40 due firings: none is unaccounted", "1 more job"}, nil)
-	audit("-all").expect(t, ExitOK, []string{"sync    20"}, nil)
+	audit("-from=1d").expect(t, base.ExitOK, []string{"40 due firings: none is unaccounted", "1 more job"}, nil)
+	audit("-all").expect(t, base.ExitOK, []string{"sync    20"}, nil)
 	sync := &answer.Jobs[1]
 	sync.Twice, sync.Findings = 1, []api.AuditFinding{{Kind: api.AuditTwice, First: hour(5), Last: hour(5), Count: 1, Runs: []string{"r1", "r2"}}}
-	audit("-format=json").expect(t, ExitFailed, []string{`"ran_twice": 1`}, nil)
+	audit("-format=json").expect(t, base.ExitFailed, []string{`"ran_twice": 1`}, nil)
 	sync.Twice, sync.Ran, sync.Unaccounted = 0, 18, 2
 	sync.Findings = []api.AuditFinding{{Kind: api.AuditUnaccounted, First: hour(3), Last: hour(2), Count: 2, Node: "b"}}
 	r := audit()
-	r.expect(t, ExitFailed, []string{"2 unaccounted"}, nil)
+	r.expect(t, base.ExitFailed, []string{"2 unaccounted"}, nil)
 	golden(t, "audit.txt", r.out)
 
 	answer.Jobs = []api.JobAudit{{Name: "new", Due: 1, Ran: 1, NotJudged: []api.AuditPeriod{{Count: 9, Reason: "outvoted"}}}}
-	audit().expect(t, ExitOK, []string{"9 firings without a record cannot be judged"}, nil)
+	audit().expect(t, base.ExitOK, []string{"9 firings without a record cannot be judged"}, nil)
 	answer.Jobs = nil
-	audit("-job=typo").expect(t, ExitOK, []string{"no firing to judge"}, []string{"no job with a schedule matches"})
-	audit("-from=soon").expect(t, ExitMisuse, nil, []string{"-from"})
-	run(t, map[string]string{EnvAddress: nobody}, "audit").expect(t, ExitFailed, nil, []string{"cannot reach an agent"})
+	audit("-job=typo").expect(t, base.ExitOK, []string{"no firing to judge"}, []string{"no job with a schedule matches"})
+	audit("-from=soon").expect(t, base.ExitMisuse, nil, []string{"-from"})
+	run(t, map[string]string{base.EnvAddress: nobody}, "audit").expect(t, base.ExitFailed, nil, []string{"cannot reach an agent"})
 }
 
 func TestActions(t *testing.T) {
@@ -51,13 +52,13 @@ func TestActions(t *testing.T) {
 		{At: api.At(noon), Action: "cancel", Node: "b", Job: "sync", Address: "10.0.0.8", Via: "web UI"},
 		{At: api.At(noon), Action: "reload", Node: "c", Via: "file", Added: []string{"export"}, Removed: []string{"a", "b"}},
 	}}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/actions": page})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/actions": page})}
 	r := run(t, env, "actions", "-n=8") // two pages
-	r.expect(t, ExitOK, []string{"WHO"}, nil)
+	r.expect(t, base.ExitOK, []string{"WHO"}, nil)
 	golden(t, "actions.txt", r.out)
-	run(t, env, "actions", "-n=-1").expect(t, ExitMisuse, nil, []string{"-n=-1"})
-	run(t, map[string]string{EnvAddress: serve(t, map[string]any{"/actions": api.ActionPage{}})}, "actions", "-format=json").expect(t, ExitOK, []string{"[]"}, nil)
-	run(t, map[string]string{EnvAddress: nobody}, "actions").expect(t, ExitFailed, nil, []string{"cannot reach an agent"})
+	run(t, env, "actions", "-n=-1").expect(t, base.ExitMisuse, nil, []string{"-n=-1"})
+	run(t, map[string]string{base.EnvAddress: serve(t, map[string]any{"/actions": api.ActionPage{}})}, "actions", "-format=json").expect(t, base.ExitOK, []string{"[]"}, nil)
+	run(t, map[string]string{base.EnvAddress: nobody}, "actions").expect(t, base.ExitFailed, nil, []string{"cannot reach an agent"})
 }
 
 func TestAuditShowsItsProgressOnlyOnATerminal(t *testing.T) {
@@ -68,7 +69,7 @@ func TestAuditShowsItsProgressOnlyOnATerminal(t *testing.T) {
 	defer server.Close()
 	for terminal, want := range map[string]string{"": "", "xterm": "\r\x1b[KAuditing: 25% of the jobs, 70 records read\r\x1b[K"} {
 		got := run(t, map[string]string{"TERM": terminal}, "audit", "-address", server.URL)
-		got.requireCode(t, ExitOK)
+		got.requireCode(t, base.ExitOK)
 		assert.Equal(t, want, got.err, "standard error with TERM=%s", terminal)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestApproveAsksOnATerminal(t *testing.T) {
@@ -29,7 +31,7 @@ func TestApproveAsksOnATerminal(t *testing.T) {
 				_, _ = io.WriteString(w, `{"awaiting": ["2026-01-01T06:00:00Z", "2026-02-01T06:00:00Z"]}`)
 			}))
 			var out, questions bytes.Buffer
-			code := Run([]string{"chain", "approve", "ask", "-address", server.URL}, Env{
+			code := Run([]string{"chain", "approve", "ask", "-address", server.URL}, base.Env{
 				Stdin: bytes.NewBufferString(test.answer), Stdout: &out, Stderr: &questions,
 				Getenv: func(string) string { return "" }, Terminal: func(io.Writer) bool { return test.terminal },
 			})
@@ -40,11 +42,11 @@ func TestApproveAsksOnATerminal(t *testing.T) {
 			asked := strings.Contains(questions.String(), "  2  2026-02-01 06:00:00Z\nWhich one do you approve? [1-2] ")
 			assert.Equal(t, test.terminal, asked, "whether the command asks; stderr: %s", &questions)
 			if test.firing == "" {
-				assert.NotEqual(t, ExitOK, code, "exit code")
+				assert.NotEqual(t, base.ExitOK, code, "exit code")
 				assert.Empty(t, sent, "decision sent to the agent")
 				return
 			}
-			assert.Equal(t, ExitOK, code, "exit code; stderr: %s", &questions)
+			assert.Equal(t, base.ExitOK, code, "exit code; stderr: %s", &questions)
 			assert.Contains(t, sent, test.firing, "decision sent to the agent")
 			assert.Contains(t, out.String(), test.firing, "standard output")
 		})

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -37,7 +38,7 @@ jobs:
 	env := agentIn(t, dir)
 	build := func(value string, args ...string) {
 		require.NoError(t, os.WriteFile(version, []byte("VERSION="+value+"\n"), 0o600))
-		run(t, env, args...).requireCode(t, ExitOK)
+		run(t, env, args...).requireCode(t, base.ExitOK)
 		testutil.Await(t, "the round waits with "+value, func() bool {
 			out := run(t, env, "chain", "show", "build").out
 			return strings.Contains(out, value) && strings.Contains(out, "chain approve review")
@@ -54,11 +55,11 @@ jobs:
 		build("9.9.9", "chain", "retry", "build", "-from", "build")
 		return "y"
 	}}
-	code := Run([]string{"chain", "approve", "review"}, Env{
+	code := Run([]string{"chain", "approve", "review"}, base.Env{
 		Stdin: user, Stdout: &out, Stderr: &questions,
 		Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return true },
 	})
-	assert.NotEqual(t, ExitOK, code, "exit code")
+	assert.NotEqual(t, base.ExitOK, code, "exit code")
 	assert.Regexp(t, `(?s)deploy  VERSION=2\.3\.0.*has changed.*deploy  VERSION=9\.9\.9.*nothing was approved`, questions.String())
 	assert.Contains(t, run(t, env, "chain", "show", "build").out, "chain approve review", "the round should still wait")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestBackfillAndRetryPointToFailedRounds(t *testing.T) {
@@ -23,19 +23,19 @@ jobs:
   - {name: alone, schedule: "30 2 * * * 2026", command: exit 0}
 `, "DIR", dir))
 	backfill := func(job string) result { return run(t, env, "job", "run", job, "-from=2026-02-01", "-to=2026-02-02") }
-	backfill("alone").expect(t, ExitOK, []string{"[2/2]"}, nil)
-	backfill("export").expect(t, ExitOK, []string{"[2/2]"},
+	backfill("alone").expect(t, base.ExitOK, []string{"[2/2]"}, nil)
+	backfill("export").expect(t, base.ExitOK, []string{"[2/2]"},
 		[]string{"further steps follow export, beginning with upload", "yacron2 chain show export -at 2026-02-01T02:30:00Z"})
-	backfill("export").expect(t, ExitOK, []string{"has run"}, nil)
-	run(t, env, "job", "run", "export").expect(t, ExitOK, []string{"Started"}, []string{"does not start upload", "yacron2 chain run export starts a round"})
+	backfill("export").expect(t, base.ExitOK, []string{"has run"}, nil)
+	run(t, env, "job", "run", "export").expect(t, base.ExitOK, []string{"Started"}, []string{"does not start upload", "yacron2 chain run export starts a round"})
 	awaitOutput(t, env, "State +upload failed", "chain", "show", "export", "-at=2026-02-02")
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "fixed"), nil, 0o600))
 	const remaining = "hint: another round has failed (upload failed): yacron2 chain retry export -at 2026-02-01T02:30:00Z\n"
 	assert.Equal(t, remaining, run(t, env, "chain", "retry", "export").err, "hints after the repair of the newest round")
 	awaitOutput(t, env, "State +succeeded", "chain", "show", "export")
-	run(t, env, "chain", "retry", "export").expect(t, ExitOK, []string{"No job"}, []string{remaining})
-	run(t, env, "chain", "retry", "export", "-at=2026-02-01").expect(t, ExitOK, []string{"Started upload"}, nil)
+	run(t, env, "chain", "retry", "export").expect(t, base.ExitOK, []string{"No job"}, []string{remaining})
+	run(t, env, "chain", "retry", "export", "-at=2026-02-01").expect(t, base.ExitOK, []string{"Started upload"}, nil)
 }
 
 func TestJobRunNamesTheCommandThatContinuesTheRound(t *testing.T) {
@@ -47,29 +47,16 @@ func TestJobRunNamesTheCommandThatContinuesTheRound(t *testing.T) {
   - {name: right, after: build, command: echo side >>DIR/ran}
   - {name: last, after: [left, right], command: echo last >>DIR/ran}
 `)
-	w.run("chain run load -wait").requireCode(t, ExitFailed)
+	w.run("chain run load -wait").requireCode(t, base.ExitFailed)
 	w.touch("fixed")
 	manual := w.run("job run build -wait")
 	assert.Contains(t, manual.err, "warning: this run of build does not continue a round of its chain, so it does not start left, right\n")
 	hint := regexp.MustCompile(`yacron2 (chain retry build -from left -from right -at \S+)`).FindStringSubmatch(manual.err)
 	require.NotNil(t, hint, "command in %q", manual.err)
 
-	w.run(hint[1]+" -from typo").expect(t, ExitFailed, nil, []string{"typo is not a job of this chain"})
-	w.run(hint[1]).requireCode(t, ExitOK)
+	w.run(hint[1]+" -from typo").expect(t, base.ExitFailed, nil, []string{"typo is not a job of this chain"})
+	w.run(hint[1]).requireCode(t, base.ExitOK)
 	w.await("chain show load", "last.* succeeded")
 	assert.Equal(t, []string{"build", "build", "side", "side", "last"}, w.words("ran"), "runs")
 	assert.Empty(t, w.run("job run last").err, "warnings about a job without later steps")
-}
-
-func TestContinuationHintRepeatsAJobThatTheRoundNeeds(t *testing.T) {
-	t.Parallel()
-	failed := api.Step{Name: "a", State: api.StepFailed}
-	for name, steps := range map[string][]api.Step{
-		"its value is needed":       {failed, {Name: "b", After: []string{"a"}, Parameters: []api.Parameter{{Name: "ROWS", From: "a"}}}},
-		"an approval follows":       {failed, {Name: "b", After: []string{"a"}, Approval: true}},
-		"another branch has failed": {failed, {Name: "x", State: api.StepFailed}, {Name: "b", After: []string{"a", "x"}}},
-	} {
-		hint := continuationHint(&api.Chain{Name: "a", Firing: api.At(noon), Steps: steps}, "a")
-		assert.Contains(t, hint, "yacron2 chain retry a -from a -at 2026-03-01T12:00:00Z", name)
-	}
 }

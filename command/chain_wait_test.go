@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestChainRunWaitReportsTheRound(t *testing.T) {
@@ -27,8 +28,8 @@ jobs:
   - {name: announce, after: upload, command: exit 0}
   - {name: tidy, after: upload, triggerRule: all_done, command: exit 0}
 `)
-	run(t, env, "chain", "run", "good", "-wait").expect(t, ExitOK, []string{"flaky succeeded on a", "unused skipped", "Z succeeded.\n"}, nil)
-	run(t, env, "chain", "run", "bad", "-wait").expect(t, ExitFailed,
+	run(t, env, "chain", "run", "good", "-wait").expect(t, base.ExitOK, []string{"flaky succeeded on a", "unused skipped", "Z succeeded.\n"}, nil)
+	run(t, env, "chain", "run", "bad", "-wait").expect(t, base.ExitFailed,
 		[]string{"upload failed on a", "exited with code 3", "announce blocked", "tidy succeeded"},
 		[]string{"did not succeed: upload failed", "yacron2 chain retry bad -at 2"})
 }
@@ -43,15 +44,15 @@ jobs:
 	done := make(chan result, 1)
 	go func() { done <- run(t, env, "chain", "run", "build", "-wait") }()
 	awaitOutput(t, env, "WAITING FOR APPROVAL", "chain", "show", "build")
-	run(t, env, "chain", "approve", "release", "-reject").requireCode(t, ExitOK)
-	(<-done).expect(t, ExitFailed, []string{"release failed: rejected"}, []string{"yacron2 chain approve release -again -at 2"})
+	run(t, env, "chain", "approve", "release", "-reject").requireCode(t, base.ExitOK)
+	(<-done).expect(t, base.ExitFailed, []string{"release failed: rejected"}, []string{"yacron2 chain approve release -again -at 2"})
 }
 
 func TestChainRunWaitDoesNotCallARejectedRoundASuccess(t *testing.T) {
 	t.Parallel()
 	rejected := api.Step{Name: "b", After: []string{"a"}, Approval: true, State: api.StepSkipped, Run: &api.Run{Outcome: api.OutcomeCancelled}}
 	env := serveRound(t, []api.Step{{Name: "a", State: api.StepSucceeded}, rejected})
-	run(t, env, "chain", "run", "a", "-wait").expect(t, ExitOK, []string{"has ended, because b was rejected"}, nil)
+	run(t, env, "chain", "run", "a", "-wait").expect(t, base.ExitOK, []string{"has ended, because b was rejected"}, nil)
 }
 
 // serveRound answers like an agent whose chain of the jobs a and b passes through some states, one per request. A nil
@@ -72,7 +73,7 @@ func serveRound(t *testing.T, states ...[]api.Step) map[string]string {
 		assert.NoError(t, json.NewEncoder(w).Encode(answer))
 	}))
 	t.Cleanup(server.Close)
-	return map[string]string{EnvAddress: server.URL}
+	return map[string]string{base.EnvAddress: server.URL}
 }
 
 func TestChainRunWaitSaysOnceWhatTheRoundWaitsFor(t *testing.T) {
@@ -89,7 +90,7 @@ func TestChainRunWaitSaysOnceWhatTheRoundWaitsFor(t *testing.T) {
 		round(api.StepRetrying, "due at 2", api.StepWaiting, "a has not ended"),
 		approval, approval, approval,
 		round(api.StepSucceeded, "", api.StepSucceeded, "approved by Ann"))
-	assert.Equal(t, result{ExitOK, `Started a on n in the round of 2026-03-01 12:00:00Z.
+	assert.Equal(t, result{base.ExitOK, `Started a on n in the round of 2026-03-01 12:00:00Z.
 a retrying: due at 1
 a succeeded
 b waiting: it waits for an approval
@@ -104,12 +105,12 @@ func TestChainRunWaitGivesUpWithoutAState(t *testing.T) {
 		env := serveRound(t, steps)
 		var out strings.Builder
 		now := noon
-		code := Run([]string{"chain", "run", "a", "-wait"}, Env{
+		code := Run([]string{"chain", "run", "a", "-wait"}, base.Env{
 			Stdout: &out, Stderr: &out,
 			Getenv: func(name string) string { return env[name] },
 			Now:    func() time.Time { now = now.Add(2 * time.Minute); return now },
 		})
-		assert.Equal(t, ExitFailed, code, "exit code after %s", name)
+		assert.Equal(t, base.ExitFailed, code, "exit code after %s", name)
 		assert.Contains(t, out.String(), "the round may still be running: yacron2 chain show a -at", "output after %s", name)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/status"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -27,16 +29,16 @@ func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
 		code        int
 		asked       string
 	}{
-		{version.Version, true, reads, ExitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
-		{version.Version, true, changes, ExitOK, "GET /version, POST /snapshot/restore"},
-		{"0.12.0", true, reads, ExitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
-		{"0.12.0", true, changes, ExitOK, "GET /version, POST /snapshot/restore"},
-		{"0.11.0", true, reads, ExitFailed, "GET /jobs"},
-		{"0.10.0", false, reads, ExitFailed, "GET /jobs, GET /version"},
-		{"0.10.0", false, changes, ExitFailed, "GET /version"},
-		{"0.10.0", false, "pause j", ExitFailed, "GET /jobs/j, GET /version"},
-		{"0.10.0", false, "status", ExitTrouble, "GET /cluster, GET /version"},
-		{"0.99.0", true, "cancel j", ExitFailed, "GET /jobs/j"},
+		{version.Version, true, reads, base.ExitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
+		{version.Version, true, changes, base.ExitOK, "GET /version, POST /snapshot/restore"},
+		{"0.12.0", true, reads, base.ExitOK, "GET /jobs, GET /removed-runs, GET /cluster"},
+		{"0.12.0", true, changes, base.ExitOK, "GET /version, POST /snapshot/restore"},
+		{"0.11.0", true, reads, base.ExitFailed, "GET /jobs"},
+		{"0.10.0", false, reads, base.ExitFailed, "GET /jobs, GET /version"},
+		{"0.10.0", false, changes, base.ExitFailed, "GET /version"},
+		{"0.10.0", false, "pause j", base.ExitFailed, "GET /jobs/j, GET /version"},
+		{"0.10.0", false, "status", status.ExitTrouble, "GET /cluster, GET /version"},
+		{"0.99.0", true, "cancel j", base.ExitFailed, "GET /jobs/j"},
 	} {
 		var asked []string
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -54,10 +56,10 @@ func TestCommandsCheckTheAgentsVersionOnce(t *testing.T) {
 		if c.line == changes {
 			args = append(args, file)
 		}
-		r := run(t, map[string]string{EnvAddress: server.URL}, args...)
+		r := run(t, map[string]string{base.EnvAddress: server.URL}, args...)
 		server.Close()
 		assert.Equal(t, c.code, r.code, "exit code of %s with an agent of %s: %s", c.line, c.version, r.err)
 		assert.Equal(t, c.asked, strings.Join(asked, ", "), "requests of %s to an agent of %s", c.line, c.version)
-		assert.Equal(t, c.code != ExitOK, strings.Contains(r.err, "the agent has version "+c.version), "whether %s names the version: %s", c.line, r.err)
+		assert.Equal(t, c.code != base.ExitOK, strings.Contains(r.err, "the agent has version "+c.version), "whether %s names the version: %s", c.line, r.err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -22,10 +23,10 @@ func TestOwnerTokenIsTheDefault(t *testing.T) {
 	go server.Serve(listener)
 	defer server.Close()
 	testutil.Must(t, os.WriteFile(socket+".token", []byte("owner_secret\n"), 0o600))
-	env := map[string]string{EnvAddress: "unix://" + socket}
-	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer owner_secret"})
-	env[EnvToken] = "other"
-	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer other"})
+	env := map[string]string{base.EnvAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, base.ExitFailed, nil, []string{"got Bearer owner_secret"})
+	env[base.EnvToken] = "other"
+	run(t, env, "reload").expect(t, base.ExitFailed, nil, []string{"got Bearer other"})
 }
 
 // The agent loads its first token by itself, between the start of the command and its request.
@@ -45,7 +46,7 @@ func TestReloadFindsANewOwnerToken(t *testing.T) {
 	})}
 	go server.Serve(listener)
 	defer server.Close()
-	env := map[string]string{EnvAddress: "unix://" + socket}
-	run(t, env, "reload").expect(t, ExitFailed, nil, []string{"got Bearer owner_secret"})
-	run(t, env, "reload", "-token", "").expect(t, ExitFailed, nil, []string{"the agent requires a token"})
+	env := map[string]string{base.EnvAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, base.ExitFailed, nil, []string{"got Bearer owner_secret"})
+	run(t, env, "reload", "-token", "").expect(t, base.ExitFailed, nil, []string{"the agent requires a token"})
 }

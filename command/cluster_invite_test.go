@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestInviteOmitsInstructionsInAPipe(t *testing.T) {
 	address := serve(t, map[string]any{"/cluster/invite": api.Invitation{Name: "b", Token: "the-token"}})
 	args := []string{"cluster", "invite", "-address", address, "b"}
-	run(t, nil, args...).expect(t, ExitOK, []string{"the-token\n"}, []string{"yacron2 cluster join -name b"})
+	run(t, nil, args...).expect(t, base.ExitOK, []string{"the-token\n"}, []string{"yacron2 cluster join -name b"})
 
 	reader, writer, err := os.Pipe()
 	testutil.Must(t, err)
@@ -25,5 +26,5 @@ func TestInviteOmitsInstructionsInAPipe(t *testing.T) {
 	writer.Close()
 	stdout, err := io.ReadAll(reader)
 	testutil.Must(t, err)
-	result{code, string(stdout), stderr.String()}.expect(t, ExitOK, []string{"the-token\n"}, nil)
+	result{code, string(stdout), stderr.String()}.expect(t, base.ExitOK, []string{"the-token\n"}, nil)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent"
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -32,17 +32,17 @@ func TestClusterInit(t *testing.T) {
 			withDefaults(options, "-name", `a "1"`, "-advertise", "a.example.org")...)...)
 	}
 	write("cluster: {backend: etcd}")
-	initWith("-data-dir", data).expect(t, ExitFailed, nil, []string{"already has a cluster section"})
+	initWith("-data-dir", data).expect(t, base.ExitFailed, nil, []string{"already has a cluster section"})
 	write("jobs: []")
-	initWith().expect(t, ExitFailed, nil, []string{"needs a dataDir"})
-	initWith("-data-dir", data, "-advertise", "0.0.0.0:1").expect(t, ExitMisuse, nil, []string{"wildcard"})
-	initWith("-data-dir", data, "-advertise", "http://a:1").expect(t, ExitMisuse, nil, []string{"unexpected URL"})
-	initWith("-data-dir", data, "-name", "a\nb").expect(t, ExitMisuse, nil, []string{"printable"})
+	initWith().expect(t, base.ExitFailed, nil, []string{"needs a dataDir"})
+	initWith("-data-dir", data, "-advertise", "0.0.0.0:1").expect(t, base.ExitMisuse, nil, []string{"wildcard"})
+	initWith("-data-dir", data, "-advertise", "http://a:1").expect(t, base.ExitMisuse, nil, []string{"unexpected URL"})
+	initWith("-data-dir", data, "-name", "a\nb").expect(t, base.ExitMisuse, nil, []string{"printable"})
 	taken, err := net.Listen("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	initWith("-data-dir", data).expect(t, ExitFailed, nil, []string{"cannot listen"})
+	initWith("-data-dir", data).expect(t, base.ExitFailed, nil, []string{"cannot listen"})
 	taken.Close()
 	if files, _ := os.ReadDir(dir); len(files) != 1 {
 		t.Errorf("failed commands have left %v", files)
@@ -51,15 +51,15 @@ func TestClusterInit(t *testing.T) {
 		t.Error("failed commands have made the data directory")
 	}
 
-	initWith("-data-dir", data).expect(t, ExitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"admin scope"})
+	initWith("-data-dir", data).expect(t, base.ExitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"admin scope"})
 	cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}})
 	require.Empty(t, diags, "diagnostics of the generated configuration")
 	assert.Equal(t, data, cfg.DataDir, "dataDir")
 	assert.Equal(t, `a "1"`, cfg.Cluster.NodeName, "nodeName")
 	assert.True(t, cfg.Cluster.ElectLeader, "electLeader should be set")
 	assert.Equal(t, "a.example.org:9443", cfg.Cluster.Gossip.Advertise, "advertised address")
-	initWith().expect(t, ExitFailed, nil, []string{"already a member"})
-	initWith("-if-needed").expect(t, ExitOK, []string{"Nothing was changed"}, nil)
+	initWith().expect(t, base.ExitFailed, nil, []string{"already a member"})
+	initWith("-if-needed").expect(t, base.ExitOK, []string{"Nothing was changed"}, nil)
 
 	testutil.Must(t, os.Remove(filepath.Join(dir, "cluster-2.yaml")))
 	if cfg, _ := agent.Load(agent.Options{ConfigDirs: []string{dir}}); cfg.DataDir != data {
@@ -68,24 +68,11 @@ func TestClusterInit(t *testing.T) {
 }
 
 func TestClusterJoinMisuse(t *testing.T) {
-	run(t, nil, "cluster", "join").expect(t, ExitMisuse, nil, []string{"a token is required"})
-	run(t, nil, "cluster", "join", "secret").expect(t, ExitFailed, nil, []string{"not a token"})
+	run(t, nil, "cluster", "join").expect(t, base.ExitMisuse, nil, []string{"a token is required"})
+	run(t, nil, "cluster", "join", "secret").expect(t, base.ExitFailed, nil, []string{"not a token"})
 	damaged := run(t, nil, "cluster", "join", "yacron2-join-1.c2VjcmV0")
-	damaged.expect(t, ExitFailed, nil, []string{"incomplete"})
+	damaged.expect(t, base.ExitFailed, nil, []string{"incomplete"})
 	assert.NotContains(t, damaged.err, "c2VjcmV0", "the error should not reveal the token")
-}
-
-func TestClusterJoinReadsSavedTokens(t *testing.T) {
-	token := "yacron2-join-1." + base64.RawURLEncoding.EncodeToString([]byte(`{"n":"b","s":"s","m":[{"a":"127.0.0.1:1","k":"`+strings.Repeat("A", 43)+`"}]}`))
-	for _, text := range []string{
-		token, token + "\nOn the new node\n", "\ufeff" + token + "\r\n", "\n\n  " + token + "\n", `"` + token + `"`,
-		token[:60] + " \r\n  " + token[60:], "```\n" + token + "\n```\n", "\xff\xfe" + strings.Join(strings.Split(token+"\r\n", ""), "\x00") + "\x00",
-	} {
-		c := &Command{Env: Env{Stdin: strings.NewReader(text)}, Args: []string{"-"}}
-		got, err := readToken(c)
-		require.NoError(t, err, "token saved as %q", text)
-		assert.Equal(t, "b", got.Name, "node name in the token saved as %q", text)
-	}
 }
 
 func TestClusterJoinRefusesTheApplySectionOfAnotherCluster(t *testing.T) {
@@ -94,42 +81,42 @@ func TestClusterJoinRefusesTheApplySectionOfAnotherCluster(t *testing.T) {
 	dir := t.TempDir()
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "apply.yaml"), []byte("apply: {signers: signers, cluster: old}"), 0o600))
 	run(t, nil, "cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), "-name", "b", "-advertise", "127.0.0.1:1", token).
-		expect(t, ExitFailed, nil, []string{"a different cluster (old, not new)", "remove the apply section"})
+		expect(t, base.ExitFailed, nil, []string{"a different cluster (old, not new)", "remove the apply section"})
 }
 
 func TestClusterChanges(t *testing.T) {
 	invitation := api.Invitation{Name: "b", Expires: api.At(noon), Token: "yacron2-join-1.abc"}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/cluster/invite": invitation, "/cluster/invitations": []api.Invitation{invitation}, "/cluster/revoke": "{}",
 		"/cluster/remove": api.Removal{Behind: []string{"d", "e"}},
 	})}
 	if r := run(t, env, "cluster", "invite", "b"); r.out != invitation.Token+"\n" || strings.Contains(r.err, invitation.Token) {
 		t.Errorf("invite: %+v", r)
 	}
-	run(t, env, "cluster", "invite", "-list").expect(t, ExitOK, []string{"b", "2026-03-01"}, nil)
-	run(t, env, "cluster", "invite", "-revoke", "b").expect(t, ExitOK, []string{"revoked"}, nil)
-	run(t, env, "cluster", "remove", "c").expect(t, ExitOK, []string{"c is removed"}, []string{"old key of c", ": d, e"})
+	run(t, env, "cluster", "invite", "-list").expect(t, base.ExitOK, []string{"b", "2026-03-01"}, nil)
+	run(t, env, "cluster", "invite", "-revoke", "b").expect(t, base.ExitOK, []string{"revoked"}, nil)
+	run(t, env, "cluster", "remove", "c").expect(t, base.ExitOK, []string{"c is removed"}, []string{"old key of c", ": d, e"})
 	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove",
 		"invite -reusable b*", "invite -confined b*", "invite -max 3 b", "invite -confined -reusable -max 0 b*", "invite -list -tags a",
 		"invite -remove-after 0 b", "invite -if-needed -replace b", "invite -if-needed -list", "tag b", "tag b web eu", "leave b"} {
-		run(t, env, strings.Fields("cluster "+args)...).expect(t, ExitMisuse, nil, []string{"error: "})
+		run(t, env, strings.Fields("cluster "+args)...).expect(t, base.ExitMisuse, nil, []string{"error: "})
 	}
 }
 
 func TestClusterChangesOfWorkers(t *testing.T) {
 	invitation := api.Invitation{Name: "web*", Expires: api.At(noon), Token: "abc", Confined: true, Reusable: true, Max: 5, RemoveAfter: 3600}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/cluster/invite":      invitation,
 		"/cluster/invitations": []api.Invitation{invitation},
 		"/cluster/remove":      api.Removal{Invitations: []string{"web*"}},
 		"/cluster/tag":         api.RosterMember{Name: "web7", Tags: []string{"web", "eu"}},
 		"/cluster/leave":       api.Departure{Left: true},
 	})}
-	run(t, env, "cluster", "invite", "-confined", "-reusable", "web*").expect(t, ExitOK, []string{"abc"}, []string{"join -if-needed"})
-	run(t, env, "cluster", "invite", "-list").expect(t, ExitOK, []string{"-confined -reusable -max 5 -remove-after 1h"}, nil)
-	run(t, env, "cluster", "remove", "web7").expect(t, ExitOK, []string{"removed"}, []string{"invite -revoke 'web*'"})
-	run(t, env, "cluster", "tag", "web7", "web,eu").expect(t, ExitOK, []string{"web, eu"}, nil)
-	run(t, env, "cluster", "leave").expect(t, ExitOK, []string{"has left"}, nil)
+	run(t, env, "cluster", "invite", "-confined", "-reusable", "web*").expect(t, base.ExitOK, []string{"abc"}, []string{"join -if-needed"})
+	run(t, env, "cluster", "invite", "-list").expect(t, base.ExitOK, []string{"-confined -reusable -max 5 -remove-after 1h"}, nil)
+	run(t, env, "cluster", "remove", "web7").expect(t, base.ExitOK, []string{"removed"}, []string{"invite -revoke 'web*'"})
+	run(t, env, "cluster", "tag", "web7", "web,eu").expect(t, base.ExitOK, []string{"web, eu"}, nil)
+	run(t, env, "cluster", "leave").expect(t, base.ExitOK, []string{"has left"}, nil)
 }
 
 func TestClusterJoinChecksAConfinedToken(t *testing.T) {
@@ -140,44 +127,7 @@ func TestClusterJoinChecksAConfinedToken(t *testing.T) {
 		testutil.Must(t, os.WriteFile(filepath.Join(dir, "a.yaml"), []byte(text), 0o600))
 		return run(t, nil, append([]string{"cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), token}, options...)...)
 	}
-	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, ExitMisuse, nil, []string{"omit -advertise"})
-	join("jobs: []", "-name", "db").expect(t, ExitFailed, nil, []string{"match web*"})
-	join("cluster: {nodeName: web7, advertise: '127.0.0.1:1'}").expect(t, ExitFailed, nil, []string{"confined: true"})
-}
-
-func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
-	dir := t.TempDir()
-	generated := (&nodeSetup{name: "image1", confined: true}).text("")
-	member, err := roster.Found("image1", "a:1")
-	testutil.Must(t, err)
-	for name, tt := range map[string]struct {
-		file, pattern   string
-		identity        *roster.Identity
-		refused, warned bool
-	}{
-		"image without a key":        {generated, "*", nil, true, false},
-		"name written by hand":       {"cluster: {nodeName: image1, confined: true}", "*", nil, false, true},
-		"host name does not fit":     {generated, "image?", nil, false, true},
-		"renamed or copied member":   {generated, "*", member, false, true},
-		"member named for its token": {generated, "image?", member, false, false},
-	} {
-		testutil.Must(t, os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(tt.file), 0o600))
-		cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}, DataDir: t.TempDir()})
-		require.NotNil(t, cfg, "%s: the configuration should load:\n%v", name, diags)
-		var warnings strings.Builder
-		s := &nodeSetup{name: "image1", confined: true, cfg: cfg, identity: tt.identity}
-		err := s.checkCopiedName(&Command{Env: Env{Stderr: &warnings}}, &roster.Token{Name: tt.pattern, Reusable: true})
-		assert.Equal(t, tt.refused, err != nil, "%s: whether the name is refused; error: %v", name, err)
-		warned := strings.Contains(warnings.String(), "the host name is")
-		assert.Equal(t, tt.warned, warned, "%s: whether the command warns; stderr: %s", name, &warnings)
-	}
-}
-
-func TestClusterSetupFindsTheDefaultDataDir(t *testing.T) {
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte("jobs: []\n"), 0o600))
-	c := &Command{Env: Env{Account: agent.AccountPaths{DataDir: filepath.Join(t.TempDir(), "default")}}}
-	s := &nodeSetup{Source: Source{Options: agent.Options{ConfigDirs: []string{dir}, Account: c.Account}}, advertise: "127.0.0.1:1"}
-	require.NoError(t, s.prepare(c))
-	assert.Equal(t, c.Account.DataDir, s.dataDir, "data directory")
+	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, base.ExitMisuse, nil, []string{"omit -advertise"})
+	join("jobs: []", "-name", "db").expect(t, base.ExitFailed, nil, []string{"match web*"})
+	join("cluster: {nodeName: web7, advertise: '127.0.0.1:1'}").expect(t, base.ExitFailed, nil, []string{"confined: true"})
 }

@@ -8,114 +8,126 @@ import (
 
 	"github.com/mitchellh/cli"
 
+	"github.com/yacron2/yacron2/command/access"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/cluster"
+	"github.com/yacron2/yacron2/command/control"
+	"github.com/yacron2/yacron2/command/daemon"
+	"github.com/yacron2/yacron2/command/deploy"
+	"github.com/yacron2/yacron2/command/nodes"
+	"github.com/yacron2/yacron2/command/pause"
+	"github.com/yacron2/yacron2/command/query"
+	"github.com/yacron2/yacron2/command/report"
+	"github.com/yacron2/yacron2/command/snapshot"
 	"github.com/yacron2/yacron2/command/sshrelay"
+	"github.com/yacron2/yacron2/command/status"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler/container"
 	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
 // commands returns all commands. Each group is followed by its subcommands.
-func commands(env Env) (list []*Command) {
-	add := func(name string, uses AgentUse, takes Argument, define func(*Command) Action) {
-		c := New(env, name, uses, takes, define)
+func commands(env base.Env) (list []*base.Command) {
+	add := func(name string, uses base.AgentUse, takes base.Argument, define func(*base.Command) base.Action) {
+		c := base.New(env, name, uses, takes, define)
 		c.Examples = examplesText(name)
 		for _, parent := range list {
 			parent.ListSubcommand(c)
 		}
 		list = append(list, c)
 	}
-	add("agent", NoAgent, ArgPaths, AgentCommand)
-	add("status", ReadsAgent, ArgJobSet, statusCommand)
-	add("dashboard", ChangesAgent, ArgNone, DashboardCommand)
-	add("members", ReadsAgent, ArgNone, MembersCommand)
-	add("leader", ReadsAgent, ArgNone, LeaderCommand)
-	add("fleet", ReadsAgent, ArgNone, FleetCommand)
-	add("node", NoAgent, ArgSubcommand, group("Take nodes out of service and back"))
-	add("node drain", ChangesAgent, ArgNode, DrainCommand)
-	add("node undrain", ChangesAgent, ArgNode, UndrainCommand)
-	add("jobs", ReadsAgent, ArgJobSet, JobsCommand)
-	add("logs", ReadsAgent, ArgJobSet, LogsCommand)
-	add("why", ReadsAgent, ArgJob, WhyCommand)
-	add("run", ChangesAgent, ArgJobSet, RunCommand)
-	add("repair", ChangesAgent, ArgJobSet, RepairCommand)
-	add("cancel", ChangesAgent, ArgJob, CancelCommand)
-	add("pause", ChangesAgent, ArgJobSet, pauseCommand)
-	add("resume", ChangesAgent, ArgJobSet, ResumeCommand)
-	add("silence", ChangesAgent, ArgJobSet, SilenceCommand)
-	add("unsilence", ChangesAgent, ArgJobSet, UnsilenceCommand)
-	add("runs", ReadsAgent, ArgJobSet, RunsCommand)
-	add("audit", ReadsAgent, ArgJobSet, AuditCommand)
-	add("actions", ReadsAgent, ArgNone, ActionsCommand)
-	add("events", ReadsAgent, ArgNone, EventsCommand)
-	add("monitor", ReadsAgent, ArgNone, MonitorCommand)
-	add("reload", ChangesAgent, ArgNone, ReloadCommand)
-	add("plan", ReadsAgent, ArgPaths, PlanCommand)
-	add("apply", ChangesAgent, ArgPaths, ApplyCommand)
-	add("report", NoAgent, ArgSubcommand, group("Test notifications"))
-	add("report test", ChangesAgent, ArgJobs, SendTestCommand)
-	add("job", NoAgent, ArgSubcommand, group("Inspect and try jobs"))
-	add("job show", ReadsAgent, ArgJob, JobShowCommand)
-	add("job history", ReadsAgent, ArgJob, JobHistoryCommand)
-	add("job try", NoAgent, ArgJobPaths, JobTryCommand)
-	add("chain", NoAgent, ArgSubcommand, group("Inspect, start, retry and approve chains of jobs"))
-	add("chain list", ReadsAgent, ArgNone, ChainListCommand)
-	add("chain show", ReadsAgent, ArgJob, ChainShowCommand)
-	add("chain run", ChangesAgent, ArgJob, ChainRunCommand)
-	add("chain retry", ChangesAgent, ArgJob, ChainRetryCommand)
-	add("chain approve", ChangesAgent, ArgJob, ChainApproveCommand)
-	add("cluster", NoAgent, ArgSubcommand, group("Create a cluster, and add and remove nodes"))
-	add("cluster init", NoAgent, ArgNone, InitCommand)
-	add("cluster invite", ChangesAgent, ArgNode, InviteCommand)
-	add("cluster join", NoAgent, ArgToken, JoinCommand)
-	add("cluster remove", ChangesAgent, ArgNode, RemoveCommand)
-	add("cluster demote", ChangesAgent, ArgNode, DemoteCommand)
-	add("cluster promote", ChangesAgent, ArgNode, PromoteCommand)
-	add("cluster tag", ChangesAgent, ArgNodeTags, TagCommand)
-	add("cluster leave", ChangesAgent, ArgNone, LeaveCommand)
-	add("cluster recover", ChangesAgent, ArgNone, RecoverCommand)
-	add("snapshot", NoAgent, ArgSubcommand, group("Back up and restore the history"))
-	add("snapshot save", ReadsAgent, ArgPaths, SaveCommand)
-	add("snapshot restore", ChangesAgent, ArgPaths, RestoreCommand)
-	add("validate", NoAgent, ArgPaths, ValidateCommand)
-	add("config", NoAgent, ArgSubcommand, group("Inspect a configuration"))
-	add("config show", NoAgent, ArgPaths, ConfigShowCommand)
-	add("config schema", NoAgent, ArgNone, ConfigSchemaCommand)
-	add("next", NoAgent, ArgPaths, NextCommand)
-	add("tls", NoAgent, ArgSubcommand, group("Create and inspect certificates"))
-	add("tls ca", NoAgent, ArgSubcommand, group("Manage the cluster's certificate authority"))
-	add("tls ca create", NoAgent, ArgNone, TLSCACreateCommand)
-	add("tls cert", NoAgent, ArgSubcommand, group("Manage node certificates"))
-	add("tls cert create", NoAgent, ArgNone, TLSCertCreateCommand)
-	add("tls inspect", NoAgent, ArgPaths, TLSInspectCommand)
-	add("token", NoAgent, ArgSubcommand, group("Create tokens for the HTTP API"))
-	add("token create", NoAgent, ArgNone, TokenCreateCommand)
-	add("size", NoAgent, ArgNone, SizeCommand)
-	add("completion", NoAgent, ArgShell, completionCommand)
-	add("version", NoAgent, ArgNone, versionCommand)
+	add("agent", base.NoAgent, base.ArgPaths, daemon.AgentCommand)
+	add("status", base.ReadsAgent, base.ArgJobSet, status.Command)
+	add("dashboard", base.ChangesAgent, base.ArgNone, access.DashboardCommand)
+	add("members", base.ReadsAgent, base.ArgNone, nodes.MembersCommand)
+	add("leader", base.ReadsAgent, base.ArgNone, nodes.LeaderCommand)
+	add("fleet", base.ReadsAgent, base.ArgNone, nodes.FleetCommand)
+	add("node", base.NoAgent, base.ArgSubcommand, group("Take nodes out of service and back"))
+	add("node drain", base.ChangesAgent, base.ArgNode, nodes.DrainCommand)
+	add("node undrain", base.ChangesAgent, base.ArgNode, nodes.UndrainCommand)
+	add("jobs", base.ReadsAgent, base.ArgJobSet, query.JobsCommand)
+	add("logs", base.ReadsAgent, base.ArgJobSet, query.LogsCommand)
+	add("why", base.ReadsAgent, base.ArgJob, query.WhyCommand)
+	add("run", base.ChangesAgent, base.ArgJobSet, control.RunCommand)
+	add("repair", base.ChangesAgent, base.ArgJobSet, control.RepairCommand)
+	add("cancel", base.ChangesAgent, base.ArgJob, control.CancelCommand)
+	add("pause", base.ChangesAgent, base.ArgJobSet, pause.Command)
+	add("resume", base.ChangesAgent, base.ArgJobSet, pause.ResumeCommand)
+	add("silence", base.ChangesAgent, base.ArgJobSet, pause.SilenceCommand)
+	add("unsilence", base.ChangesAgent, base.ArgJobSet, pause.UnsilenceCommand)
+	add("runs", base.ReadsAgent, base.ArgJobSet, query.RunsCommand)
+	add("audit", base.ReadsAgent, base.ArgJobSet, query.AuditCommand)
+	add("actions", base.ReadsAgent, base.ArgNone, query.ActionsCommand)
+	add("events", base.ReadsAgent, base.ArgNone, query.EventsCommand)
+	add("monitor", base.ReadsAgent, base.ArgNone, query.MonitorCommand)
+	add("reload", base.ChangesAgent, base.ArgNone, deploy.ReloadCommand)
+	add("plan", base.ReadsAgent, base.ArgPaths, deploy.PlanCommand)
+	add("apply", base.ChangesAgent, base.ArgPaths, deploy.ApplyCommand)
+	add("report", base.NoAgent, base.ArgSubcommand, group("Test notifications"))
+	add("report test", base.ChangesAgent, base.ArgJobs, report.SendTestCommand)
+	add("job", base.NoAgent, base.ArgSubcommand, group("Inspect and try jobs"))
+	add("job show", base.ReadsAgent, base.ArgJob, query.JobShowCommand)
+	add("job history", base.ReadsAgent, base.ArgJob, query.JobHistoryCommand)
+	add("job try", base.NoAgent, base.ArgJobPaths, deploy.JobTryCommand)
+	add("chain", base.NoAgent, base.ArgSubcommand, group("Inspect, start, retry and approve chains of jobs"))
+	add("chain list", base.ReadsAgent, base.ArgNone, control.ChainListCommand)
+	add("chain show", base.ReadsAgent, base.ArgJob, control.ChainShowCommand)
+	add("chain run", base.ChangesAgent, base.ArgJob, control.ChainRunCommand)
+	add("chain retry", base.ChangesAgent, base.ArgJob, control.ChainRetryCommand)
+	add("chain approve", base.ChangesAgent, base.ArgJob, control.ChainApproveCommand)
+	add("cluster", base.NoAgent, base.ArgSubcommand, group("Create a cluster, and add and remove nodes"))
+	add("cluster init", base.NoAgent, base.ArgNone, cluster.InitCommand)
+	add("cluster invite", base.ChangesAgent, base.ArgNode, cluster.InviteCommand)
+	add("cluster join", base.NoAgent, base.ArgToken, cluster.JoinCommand)
+	add("cluster remove", base.ChangesAgent, base.ArgNode, cluster.RemoveCommand)
+	add("cluster demote", base.ChangesAgent, base.ArgNode, cluster.DemoteCommand)
+	add("cluster promote", base.ChangesAgent, base.ArgNode, cluster.PromoteCommand)
+	add("cluster tag", base.ChangesAgent, base.ArgNodeTags, cluster.TagCommand)
+	add("cluster leave", base.ChangesAgent, base.ArgNone, cluster.LeaveCommand)
+	add("cluster recover", base.ChangesAgent, base.ArgNone, cluster.RecoverCommand)
+	add("snapshot", base.NoAgent, base.ArgSubcommand, group("Back up and restore the history"))
+	add("snapshot save", base.ReadsAgent, base.ArgPaths, snapshot.SaveCommand)
+	add("snapshot restore", base.ChangesAgent, base.ArgPaths, snapshot.RestoreCommand)
+	add("validate", base.NoAgent, base.ArgPaths, deploy.ValidateCommand)
+	add("config", base.NoAgent, base.ArgSubcommand, group("Inspect a configuration"))
+	add("config show", base.NoAgent, base.ArgPaths, deploy.ConfigShowCommand)
+	add("config schema", base.NoAgent, base.ArgNone, deploy.ConfigSchemaCommand)
+	add("next", base.NoAgent, base.ArgPaths, deploy.NextCommand)
+	add("tls", base.NoAgent, base.ArgSubcommand, group("Create and inspect certificates"))
+	add("tls ca", base.NoAgent, base.ArgSubcommand, group("Manage the cluster's certificate authority"))
+	add("tls ca create", base.NoAgent, base.ArgNone, access.TLSCACreateCommand)
+	add("tls cert", base.NoAgent, base.ArgSubcommand, group("Manage node certificates"))
+	add("tls cert create", base.NoAgent, base.ArgNone, access.TLSCertCreateCommand)
+	add("tls inspect", base.NoAgent, base.ArgPaths, access.TLSInspectCommand)
+	add("token", base.NoAgent, base.ArgSubcommand, group("Create tokens for the HTTP API"))
+	add("token create", base.NoAgent, base.ArgNone, access.TokenCreateCommand)
+	add("size", base.NoAgent, base.ArgNone, cluster.SizeCommand)
+	add("completion", base.NoAgent, base.ArgShell, completionCommand)
+	add("version", base.NoAgent, base.ArgNone, versionCommand)
 	return list
 }
 
 // Run executes the command line args, without the program's name, and returns the
 // exit code.
-func Run(args []string, env Env) int {
+func Run(args []string, env base.Env) int {
 	if code, isHelper := jobrun.SessionHelper(args); isHelper {
 		return code
 	}
 	if code, isHelper := container.Helper(args); isHelper {
 		return code
 	}
-	root, all := &Command{Env: env}, commands(env)
+	root, all := &base.Command{Env: env}, commands(env)
 	if slices.Equal(args, []string{sshrelay.Command}) {
 		return serveRelay(root)
 	}
 	completes := env.Getenv("COMP_LINE") != ""
 	if !completes && len(args) == 0 {
 		_, _ = fmt.Fprintln(env.Stderr, overview(all))
-		return ExitMisuse
+		return base.ExitMisuse
 	}
 	if !completes && slices.Equal(args, []string{"help", "all"}) {
 		root.Printf("%s\n", listCommands(all, topics...))
-		return ExitOK
+		return base.ExitOK
 	}
 	if !completes && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), helpFlags[0])
@@ -152,21 +164,21 @@ func Run(args []string, env Env) int {
 var jobAliases = map[string]string{"list": "jobs", "logs": "logs", "run": "run", "cancel": "cancel", "pause": "pause", "resume": "resume"}
 
 // group defines a command that only contains subcommands. It runs if what follows is none of them.
-func group(synopsis string) func(*Command) Action {
-	return func(c *Command) Action {
+func group(synopsis string) func(*base.Command) base.Action {
+	return func(c *base.Command) base.Action {
 		c.Describe(synopsis, "SUBCOMMAND [options] [arguments]", synopsis+".\n\nSubcommands:\n")
 		return func(context.Context) error {
 			if len(c.Args) == 0 {
 				_, _ = fmt.Fprintln(c.Stderr, c.Help())
-				return ExitCode(ExitMisuse)
+				return base.ExitCode(base.ExitMisuse)
 			}
-			return Usagef("yacron2 %s has no subcommand %q%s", c.Name, c.Args[0], suggestCommand(commands(c.Env), c.Name, c.Args[0])).
+			return base.Usagef("yacron2 %s has no subcommand %q%s", c.Name, c.Args[0], suggestCommand(commands(c.Env), c.Name, c.Args[0])).
 				WithHint("yacron2 %s -help lists the subcommands", c.Name)
 		}
 	}
 }
 
-func versionCommand(c *Command) Action {
+func versionCommand(c *base.Command) base.Action {
 	c.Describe("Print the version of this program", "", "Prints the version number. Needs no configuration or agent.")
 	return func(context.Context) error {
 		c.Printf("%s\n", version.Version)
@@ -175,6 +187,6 @@ func versionCommand(c *Command) Action {
 }
 
 // serveRelay is the hidden command that ssh starts on the host.
-func serveRelay(c *Command) int {
+func serveRelay(c *base.Command) int {
 	return c.Report(sshrelay.Serve(context.Background(), c.Stdin, c.Stdout, c.ChooseForRelay))
 }

@@ -15,21 +15,22 @@ import (
 	"github.com/stretchr/testify/require"
 	"mvdan.cc/sh/v3/shell"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 func TestOverview(t *testing.T) {
 	for _, flag := range append([]string{"help"}, helpFlags...) {
 		r := run(t, nil, flag)
-		r.expect(t, ExitOK, []string{"Usage: yacron2 COMMAND"}, nil)
+		r.expect(t, base.ExitOK, []string{"Usage: yacron2 COMMAND"}, nil)
 		golden(t, "help/overview.txt", r.out)
 	}
-	run(t, nil).expect(t, ExitMisuse, nil, []string{"Usage: yacron2 COMMAND"})
+	run(t, nil).expect(t, base.ExitMisuse, nil, []string{"Usage: yacron2 COMMAND"})
 
 	overview := run(t, nil, "help", "all").out
 	golden(t, "help/all.txt", overview)
-	for _, c := range commands(Env{Getenv: os.Getenv}) {
-		if c.Takes != ArgSubcommand {
+	for _, c := range commands(base.Env{Getenv: os.Getenv}) {
+		if c.Takes != base.ArgSubcommand {
 			assert.Equal(t, 1, strings.Count(overview, "\n  "+c.Name+"  "), "lines for %s", c.Name)
 		}
 	}
@@ -37,11 +38,11 @@ func TestOverview(t *testing.T) {
 
 // TestHelp pins the help of every command, and checks the rules that apply to all.
 func TestHelp(t *testing.T) {
-	for _, e := range commands(Env{Getenv: os.Getenv}) {
+	for _, e := range commands(base.Env{Getenv: os.Getenv}) {
 		t.Run(e.Name, func(t *testing.T) {
 			words := strings.Fields(e.Name)
 			r := runHelp(append(words, "-help")...)
-			r.expect(t, ExitOK, []string{"Usage: yacron2 " + e.Name}, nil)
+			r.expect(t, base.ExitOK, []string{"Usage: yacron2 " + e.Name}, nil)
 			golden(t, "help/"+strings.ReplaceAll(e.Name, " ", "-")+".txt", r.out)
 			for line := range strings.Lines(r.out) {
 				if len(line) > 85 || strings.TrimRight(line, " \n") != strings.TrimRight(line, "\n") {
@@ -72,11 +73,11 @@ func runHelp(args ...string) result {
 
 // TestMisuse checks arguments that every command rejects.
 func TestMisuse(t *testing.T) {
-	for _, e := range commands(Env{Getenv: os.Getenv}) {
+	for _, e := range commands(base.Env{Getenv: os.Getenv}) {
 		t.Run(e.Name, func(t *testing.T) {
 			words := strings.Fields(e.Name)
 			r := run(t, nil, append(words, "-no-such-option")...)
-			r.expect(t, ExitMisuse, nil, []string{"error: ", "hint: yacron2 " + e.Name + " -help"})
+			r.expect(t, base.ExitMisuse, nil, []string{"error: ", "hint: yacron2 " + e.Name + " -help"})
 		})
 	}
 	for _, test := range []struct {
@@ -99,10 +100,10 @@ func TestMisuse(t *testing.T) {
 		{[]string{"leader", "-self=maybe"}, `invalid boolean value "maybe" for -self`},
 		{[]string{"tls", "ca", "create", "-days=x"}, `invalid value "x" for -days`},
 	} {
-		run(t, nil, test.args...).expect(t, ExitMisuse, nil, []string{"error: ", test.want})
+		run(t, nil, test.args...).expect(t, base.ExitMisuse, nil, []string{"error: ", test.want})
 	}
 	for _, words := range []string{"job", "config", "tls", "tls ca", "tls cert"} {
-		run(t, nil, strings.Fields(words)...).expect(t, ExitMisuse, nil, []string{"Usage: yacron2 " + words, "Subcommands:"})
+		run(t, nil, strings.Fields(words)...).expect(t, base.ExitMisuse, nil, []string{"Usage: yacron2 " + words, "Subcommands:"})
 	}
 }
 
@@ -117,20 +118,20 @@ func TestNoAgent(t *testing.T) {
 	for _, args := range asking {
 		t.Run(strings.Join(args, " "), func(t *testing.T) {
 			address := nobody
-			run(t, map[string]string{EnvAddress: address}, args...).
-				expect(t, ExitFailed, nil, []string{"error: cannot reach an agent at " + address + ": ", "refused", "is it running? set -address or " + EnvAddress})
+			run(t, map[string]string{base.EnvAddress: address}, args...).
+				expect(t, base.ExitFailed, nil, []string{"error: cannot reach an agent at " + address + ": ", "refused", "is it running? set -address or " + base.EnvAddress})
 
-			env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": "<html>", "/jobs": "<html>", "/jobs/a/runs": "<html>", "/jobs/a/logs": "<html>", "/jobs/a/why": "<html>", "/jobs/a": "<html>", "/events": "<html>", "/jobs/a/pause": "<html>", "/fleet": "<html>", "/reload": "<html>"})}
+			env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/cluster": "<html>", "/jobs": "<html>", "/jobs/a/runs": "<html>", "/jobs/a/logs": "<html>", "/jobs/a/why": "<html>", "/jobs/a": "<html>", "/events": "<html>", "/jobs/a/pause": "<html>", "/fleet": "<html>", "/reload": "<html>"})}
 			want := "the response is not from a yacron2 agent"
 			if args[0] == "job" && (args[1] == "run" || args[1] == "cancel" || args[1] == "resume") {
 				want = "the agent has no job"
 			}
-			run(t, env, args...).expect(t, ExitFailed, nil, []string{want})
+			run(t, env, args...).expect(t, base.ExitFailed, nil, []string{want})
 
-			run(t, map[string]string{EnvAddress: "ftp://host"}, args...).
-				expect(t, ExitFailed, nil, []string{`error: address "ftp://host": scheme "ftp" is not supported`})
-			run(t, map[string]string{EnvCAFile: "/does/not/exist.pem"}, args...).
-				expect(t, ExitFailed, nil, []string{"error: CA file: ", "no such file"})
+			run(t, map[string]string{base.EnvAddress: "ftp://host"}, args...).
+				expect(t, base.ExitFailed, nil, []string{`error: address "ftp://host": scheme "ftp" is not supported`})
+			run(t, map[string]string{base.EnvCAFile: "/does/not/exist.pem"}, args...).
+				expect(t, base.ExitFailed, nil, []string{"error: CA file: ", "no such file"})
 		})
 	}
 }
@@ -149,42 +150,42 @@ func TestToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range asking {
-		env := map[string]string{EnvAddress: server.URL}
-		run(t, env, args...).expect(t, ExitFailed, nil, []string{"error: the agent requires a token", "hint: set " + EnvToken, "if web.listen includes unix://"})
-		env[EnvToken] = "wrong"
-		run(t, env, args...).expect(t, ExitFailed, nil, []string{"error: the agent does not accept this token"})
-		env[EnvToken] = "right"
-		run(t, env, args...).expect(t, ExitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
-		fromFile := map[string]string{EnvAddress: server.URL, EnvTokenFile: file}
-		run(t, fromFile, args...).expect(t, ExitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
-		fromFile[EnvTokenFile] += "x"
-		run(t, fromFile, args...).expect(t, ExitMisuse, nil, []string{"error: " + EnvTokenFile + ": ", "no such file"})
-		run(t, env, append(args, "-token=wrong")...).expect(t, ExitFailed, nil, []string{"does not accept"})
+		env := map[string]string{base.EnvAddress: server.URL}
+		run(t, env, args...).expect(t, base.ExitFailed, nil, []string{"error: the agent requires a token", "hint: set " + base.EnvToken, "if web.listen includes unix://"})
+		env[base.EnvToken] = "wrong"
+		run(t, env, args...).expect(t, base.ExitFailed, nil, []string{"error: the agent does not accept this token"})
+		env[base.EnvToken] = "right"
+		run(t, env, args...).expect(t, base.ExitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
+		fromFile := map[string]string{base.EnvAddress: server.URL, base.EnvTokenFile: file}
+		run(t, fromFile, args...).expect(t, base.ExitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
+		fromFile[base.EnvTokenFile] += "x"
+		run(t, fromFile, args...).expect(t, base.ExitMisuse, nil, []string{"error: " + base.EnvTokenFile + ": ", "no such file"})
+		run(t, env, append(args, "-token=wrong")...).expect(t, base.ExitFailed, nil, []string{"does not accept"})
 	}
-	run(t, map[string]string{EnvAddress: server.URL, EnvTokenFile: file}, "next", t.TempDir()).expect(t, ExitOK, []string{"No upcoming firings"}, []string{"broken"})
+	run(t, map[string]string{base.EnvAddress: server.URL, base.EnvTokenFile: file}, "next", t.TempDir()).expect(t, base.ExitOK, []string{"No upcoming firings"}, []string{"broken"})
 	if err := os.Truncate(file, readfile.MaxCredential+1); err != nil {
 		t.Fatal(err)
 	}
-	run(t, map[string]string{EnvAddress: server.URL, EnvTokenFile: file}, asking[0]...).expect(t, ExitMisuse, nil, []string{"error: " + EnvTokenFile + ": ", "larger than the limit"})
+	run(t, map[string]string{base.EnvAddress: server.URL, base.EnvTokenFile: file}, asking[0]...).expect(t, base.ExitMisuse, nil, []string{"error: " + base.EnvTokenFile + ": ", "larger than the limit"})
 }
 
 // An option wins over its variable, and an empty option over a set variable.
 func TestPrecedence(t *testing.T) {
 	good, bad := serveCluster(t, threeNodes()), nobody
-	env := map[string]string{EnvAddress: bad}
-	run(t, env, "leader", "-address", good).expect(t, ExitOK, []string{"yacron-a"}, nil)
-	env[EnvAddress] = good
-	run(t, env, "leader").expect(t, ExitOK, []string{"yacron-a"}, nil)
-	run(t, env, "leader", "-address", bad).expect(t, ExitFailed, nil, []string{bad})
-	run(t, map[string]string{EnvCAFile: "/does/not/exist.pem"}, "leader", "-ca-file=", "-address", good).
-		expect(t, ExitOK, []string{"yacron-a"}, nil)
+	env := map[string]string{base.EnvAddress: bad}
+	run(t, env, "leader", "-address", good).expect(t, base.ExitOK, []string{"yacron-a"}, nil)
+	env[base.EnvAddress] = good
+	run(t, env, "leader").expect(t, base.ExitOK, []string{"yacron-a"}, nil)
+	run(t, env, "leader", "-address", bad).expect(t, base.ExitFailed, nil, []string{bad})
+	run(t, map[string]string{base.EnvCAFile: "/does/not/exist.pem"}, "leader", "-ca-file=", "-address", good).
+		expect(t, base.ExitOK, []string{"yacron-a"}, nil)
 }
 
 func TestUntrustedServer(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
 	run(t, nil, "members", "-address", server.URL).
-		expect(t, ExitFailed, nil, []string{"error: cannot verify the certificate of " + server.URL + ": ", "hint: set -ca-file"})
+		expect(t, base.ExitFailed, nil, []string{"error: cannot verify the certificate of " + server.URL + ": ", "hint: set -ca-file"})
 }
 
 // The page about the command line has every command.
@@ -193,8 +194,8 @@ func TestCommandsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, e := range commands(Env{Getenv: os.Getenv}) {
-		if e.Takes != ArgSubcommand && !strings.Contains(string(page), "`"+e.Name) {
+	for _, e := range commands(base.Env{Getenv: os.Getenv}) {
+		if e.Takes != base.ArgSubcommand && !strings.Contains(string(page), "`"+e.Name) {
 			t.Errorf("%s is not on the page", e.Name)
 		}
 	}
@@ -212,7 +213,7 @@ func TestExamplesOfEverydayCommandsAreValid(t *testing.T) {
 		require.Contains(t, examples, name)
 		for _, e := range examples[name] {
 			all := commands(testEnv(nil, io.Discard, io.Discard))
-			c := all[slices.IndexFunc(all, func(c *Command) bool { return c.Name == name })]
+			c := all[slices.IndexFunc(all, func(c *base.Command) bool { return c.Name == name })]
 			words, err := shell.Fields(e.arguments, nil)
 			require.NoError(t, err)
 			assert.NoError(t, c.Parse(words), "yacron2 %s %s", name, e.arguments)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -25,17 +26,17 @@ complete -f -c yacron2 -a "(__complete_yacron2)"
 `,
 }
 
-func completionCommand(c *Command) Action {
+func completionCommand(c *base.Command) base.Action {
 	c.Describe("Print a shell completion script", "bash|zsh|fish", `
 Prints a script that completes commands, options and job names. Job names come
-from the agent at `+EnvAddress+`. To enable it in new shells:
+from the agent at `+base.EnvAddress+`. To enable it in new shells:
 
   echo 'source <(yacron2 completion bash)' >> ~/.bashrc
   echo 'source <(yacron2 completion zsh)' >> ~/.zshrc
   yacron2 completion fish > ~/.config/fish/completions/yacron2.fish`)
 	return func(context.Context) error {
 		if len(c.Args) == 0 || shells[c.Args[0]] == "" {
-			return Usagef("specify a shell: bash, zsh or fish")
+			return base.Usagef("specify a shell: bash, zsh or fish")
 		}
 		path, err := os.Executable()
 		if err == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -21,8 +22,8 @@ import (
 // completions asks the program as a shell does, for the completions of line.
 func completions(t *testing.T, address, line string) []string {
 	t.Helper()
-	p := startWith(t, []string{"COMP_LINE=" + line, EnvAddress + "=" + address}, "yacron2", "", "")
-	list := strings.Fields(p.exits(ExitOK).out)
+	p := startWith(t, []string{"COMP_LINE=" + line, base.EnvAddress + "=" + address}, "yacron2", "", "")
+	list := strings.Fields(p.exits(base.ExitOK).out)
 	slices.Sort(list)
 	return list
 }
@@ -61,7 +62,7 @@ func TestCompletion(t *testing.T) {
 func TestCompletionScripts(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish"} {
 		r := run(t, nil, "completion", shell)
-		r.expect(t, ExitOK, []string{os.Args[0], "complete "}, nil)
+		r.expect(t, base.ExitOK, []string{os.Args[0], "complete "}, nil)
 		if strings.Contains(r.out, "PATH") {
 			t.Errorf("%s: the program's path is missing: %s", shell, r.out)
 		}
@@ -69,8 +70,8 @@ func TestCompletionScripts(t *testing.T) {
 	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shell.Join(os.Args[0])+" yacron2\n" {
 		t.Errorf("bash: %s", r.out)
 	}
-	run(t, nil, "completion", "csh").expect(t, ExitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
-	run(t, nil, "completion").expect(t, ExitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
+	run(t, nil, "completion", "csh").expect(t, base.ExitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
+	run(t, nil, "completion").expect(t, base.ExitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
 }
 
 func TestCompletionWithSpaceInPath(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 const (
@@ -61,7 +62,7 @@ func TestConfigShow(t *testing.T) {
 	dir := layered(t)
 	jobs, defaults := filepath.Join(dir, "jobs.yaml"), filepath.Join(dir, "_defaults.yaml")
 	r := run(t, nil, "config", "show", dir)
-	r.expect(t, ExitOK, []string{"KEY", "\nJob backup\n\n", "\nJob feed\n\n"}, nil)
+	r.expect(t, base.ExitOK, []string{"KEY", "\nJob backup\n\n", "\nJob feed\n\n"}, nil)
 	if strings.Contains(r.out, "hunter2") {
 		t.Errorf("a secret is shown:\n%s", r.out)
 	}
@@ -76,7 +77,7 @@ func TestConfigShow(t *testing.T) {
 	}
 
 	r = run(t, nil, "config", "show", "-config-file", jobs, "-job=backup")
-	r.expect(t, ExitOK, []string{"KEY"}, nil)
+	r.expect(t, base.ExitOK, []string{"KEY"}, nil)
 	for key, want := range map[string]string{
 		"command":                        jobs + ":8 \"echo one\\necho two\\n\"",
 		"captureStdout":                  defaults + ":2 true",
@@ -103,7 +104,7 @@ func TestConfigShow(t *testing.T) {
 func TestConfigShowJSON(t *testing.T) {
 	dir := layered(t)
 	r := run(t, nil, "config", "show", dir, "-format=json")
-	r.expect(t, ExitOK, []string{"{"}, nil)
+	r.expect(t, base.ExitOK, []string{"{"}, nil)
 	var all config.Explanation
 	r.decode(t, &all)
 	require.Len(t, all.Jobs, 2, "jobs")
@@ -129,11 +130,11 @@ func TestConfigShowJSON(t *testing.T) {
 
 func TestConfigShowRefused(t *testing.T) {
 	dir := layered(t)
-	run(t, nil, "config", "show", dir, "-job=feeed").expect(t, ExitFailed, nil, []string{`the configuration has no job "feeed", did you mean "feed"?`})
-	run(t, nil, "config", "show").expect(t, ExitFailed, nil, []string{"no configuration found"})
+	run(t, nil, "config", "show", dir, "-job=feeed").expect(t, base.ExitFailed, nil, []string{`the configuration has no job "feeed", did you mean "feed"?`})
+	run(t, nil, "config", "show").expect(t, base.ExitFailed, nil, []string{"no configuration found"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
-	run(t, nil, "config", "show", bad).expect(t, ExitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
-	run(t, nil, "config", "show", "-format=yaml", dir).expect(t, ExitMisuse, nil, []string{"must be table or json"})
+	run(t, nil, "config", "show", bad).expect(t, base.ExitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
+	run(t, nil, "config", "show", "-format=yaml", dir).expect(t, base.ExitMisuse, nil, []string{"must be table or json"})
 }
 
 func TestConfigShowWithoutJobs(t *testing.T) {
@@ -142,6 +143,6 @@ func TestConfigShowWithoutJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := run(t, nil, "config", "show", "-format=json", file)
-	r.expect(t, ExitOK, []string{`"jobs": []`}, nil)
+	r.expect(t, base.ExitOK, []string{`"jobs": []`}, nil)
 	assert.NotContains(t, r.out, "null", "empty lists should be printed as []")
 }

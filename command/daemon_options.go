@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
@@ -36,7 +37,7 @@ func parseDaemonOptions(args []string) (options map[string]string, err error) {
 				return nil, err
 			}
 		case len(arg) < 2 || arg[0] != '-':
-			return nil, Usagef("unexpected argument %q: options come after the command", arg)
+			return nil, base.Usagef("unexpected argument %q: options come after the command", arg)
 		case daemonShort[arg[1]] == "":
 			return nil, misplacedOption(arg)
 		default:
@@ -49,13 +50,13 @@ func parseDaemonOptions(args []string) (options map[string]string, err error) {
 		}
 		switch takesValue := daemonOptions[name]; {
 		case !takesValue && attached:
-			return nil, Usagef("--%s takes no value", name)
+			return nil, base.Usagef("--%s takes no value", name)
 		case !takesValue:
 			options[name] = "true"
 		case attached:
 			options[name] = value
 		case len(args) == 0:
-			return nil, Usagef("missing value for %s", arg)
+			return nil, base.Usagef("missing value for %s", arg)
 		default:
 			options[name], args = args[0], args[1:]
 		}
@@ -70,14 +71,14 @@ func expandOption(prefix string) (string, error) {
 	case prefix == "" || len(found) == 0:
 		return "", misplacedOption("--" + prefix)
 	case len(found) > 1:
-		return "", Usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
+		return "", base.Usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
 	}
 	return found[0], nil
 }
 
 // translate converts a command line without a command to the equivalent command, and prints that as a
 // hint.
-func translate(args []string, env Env) ([]string, error) {
+func translate(args []string, env base.Env) ([]string, error) {
 	o, err := parseDaemonOptions(args)
 	level, validate, jobSetID := o["log-level"], o["validate-config"] != "", o["job-set-id"] != ""
 	switch {
@@ -86,18 +87,18 @@ func translate(args []string, env Env) ([]string, error) {
 	case o["help"] != "":
 		return []string{"-help"}, nil
 	case level != "" && daemonLevels[level] == "":
-		return nil, Usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
+		return nil, base.Usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
 	case o["version"] != "":
 		return []string{"version"}, nil
 	case validate && o["config"] == "" && !jobSetID:
 		// In most programs -v prints the version, so do not take it as a check of the default directory.
-		return nil, Usagef("-v without other options is ambiguous").WithHint("use: yacron2 validate, or: yacron2 version")
+		return nil, base.Usagef("-v without other options is ambiguous").WithHint("use: yacron2 validate, or: yacron2 version")
 	}
 	daemonDir := env.ConfigDirs[len(env.ConfigDirs)-1]
 	option, path := "-config-file", cmp.Or(o["config"], daemonDir)
 	switch info, err := os.Stat(path); { //nolint:gosec // the operator names the path
 	case err != nil && path == daemonDir:
-		return nil, Failf("no configuration found in %s", daemonDir).WithHint("use: yacron2 agent -config-dir DIR")
+		return nil, base.Failf("no configuration found in %s", daemonDir).WithHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():
 		option = "-config-dir"
 	}

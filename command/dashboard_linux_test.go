@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // The link says 127.0.0.1 for a listener on all interfaces too. On Linux, only such a listener answers at 127.0.0.2.
 func TestDashboardListensOnlyOnLoopback(t *testing.T) {
 	env := runningAgent(t, `jobs: [{name: a, command: "true", schedule: manual}]`)
-	p := start(t, "dashboard", "-address", env[EnvAddress], "-token", "operate")
+	p := start(t, "dashboard", "-address", env[base.EnvAddress], "-token", "operate")
 	p.await("/\n")
 	out, _ := p.out.read()
 	link, err := url.Parse(strings.TrimSpace(out))

@@ -5,7 +5,6 @@ package command
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"syscall"
 	"testing"
@@ -13,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // browse sends a request with some pairs of a header and its value, and returns the status and the body.
@@ -35,7 +34,7 @@ func browse(t *testing.T, method, url string, headers ...string) (int, string) {
 
 func TestDashboard(t *testing.T) {
 	env := runningAgent(t, `jobs: [{name: a/b, command: "true", schedule: manual}]`)
-	p := start(t, "dashboard", "-address", env[EnvAddress], "-token", "operate")
+	p := start(t, "dashboard", "-address", env[base.EnvAddress], "-token", "operate")
 	p.await("/\n")
 	out, _ := p.out.read()
 	link := strings.TrimSpace(out)
@@ -68,31 +67,10 @@ func TestDashboard(t *testing.T) {
 	}
 
 	require.NoError(t, p.cmd.Process.Signal(syscall.SIGINT))
-	p.exits(ExitOK)
-}
-
-func TestDashboardSendsTheTokenButNoCookies(t *testing.T) {
-	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.WriteString(w, r.URL.RequestURI()+" "+r.Header.Get("Authorization")+r.Header.Get("Cookie")+r.Header.Get(secretHeader))
-	}))
-	defer agent.Close()
-	client, err := api.NewClient(api.ClientConfig{Address: agent.URL + "/prefix", Token: "own"})
-	require.NoError(t, err)
-	defer client.Close()
-	dashboard := httptest.NewServer(agentProxy(client))
-	defer dashboard.Close()
-
-	_, got := browse(t, "GET", dashboard.URL+"/jobs?brief=1", "Cookie", "a=b", secretHeader, "secret")
-	assert.Equal(t, "/prefix/jobs?brief=1 Bearer own", got, "request without a token")
-	_, got = browse(t, "GET", dashboard.URL+"/jobs", "Authorization", "Bearer entered")
-	assert.Equal(t, "/prefix/jobs Bearer entered", got, "request with a token")
-
-	agent.Close()
-	status, _ := browse(t, "GET", dashboard.URL+"/jobs")
-	assert.Equal(t, http.StatusBadGateway, status, "status without an agent")
+	p.exits(base.ExitOK)
 }
 
 func TestDashboardDoesNotStart(t *testing.T) {
-	run(t, nil, "dashboard", "-address", nobody).expect(t, ExitFailed, nil, []string{"is it running?"})
-	run(t, nil, "dashboard", "-listen", "8080").expect(t, ExitMisuse, nil, []string{"must be HOST:PORT"})
+	run(t, nil, "dashboard", "-address", nobody).expect(t, base.ExitFailed, nil, []string{"is it running?"})
+	run(t, nil, "dashboard", "-listen", "8080").expect(t, base.ExitMisuse, nil, []string{"must be HOST:PORT"})
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/status"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -21,26 +22,16 @@ func TestTokenGoesOnlyToATrustedDefaultListener(t *testing.T) {
 	}))
 	defer server.Close()
 	m := newMachine(t)
-	m.TCPAddress, m.env[EnvToken] = server.URL, "secret"
-	m.run("reload").expect(t, ExitFailed, nil, []string{"got [Bearer secret]"})
+	m.TCPAddress, m.env[base.EnvToken] = server.URL, "secret"
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"got [Bearer secret]"})
 
 	listener, err := server.Listener.(*net.TCPListener).SyscallConn()
 	require.NoError(t, err)
 	require.NoError(t, listener.Control(func(fd uintptr) { assert.NoError(t, unix.Fchown(int(fd), 1, -1)) }))
 	withheld := []string{"the token was not sent to " + server.URL + ", because a different account listens there", "-address"}
-	m.run("reload").expect(t, ExitFailed, nil, withheld)
-	m.run("status").expect(t, ExitTrouble, nil, withheld)
+	m.run("reload").expect(t, base.ExitFailed, nil, withheld)
+	m.run("status").expect(t, status.ExitTrouble, nil, withheld)
 
-	m.run("reload", "-address", server.URL).expect(t, ExitFailed, nil, []string{"got [Bearer secret]"})
-	m.run("reload", "-token", "").expect(t, ExitFailed, nil, []string{"got []"})
-}
-
-// Systems that cannot tell the owner of a listener use this check.
-func TestCheckIsAgent(t *testing.T) {
-	for answer, isAgent := range map[string]bool{`{"ok": true}`: true, `{"ok": false, "reason": "stopping"}`: true, `{}`: false, "<html>": false} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) }))
-		err := checkIsAgent(t.Context(), server.URL)
-		assert.Equal(t, isAgent, err == nil, "whether %s comes from an agent; error: %v", answer, err)
-		server.Close()
-	}
+	m.run("reload", "-address", server.URL).expect(t, base.ExitFailed, nil, []string{"got [Bearer secret]"})
+	m.run("reload", "-token", "").expect(t, base.ExitFailed, nil, []string{"got []"})
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/render"
 )
 
 func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
@@ -11,7 +13,7 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 	failure := api.Run{ID: "r1", Outcome: api.OutcomeFailure, Cause: "exited with code 1", ErrorLine: line}
 	health := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionFailing, Detail: failure.Cause, ErrorLine: line}}}
 	job := api.Job{Name: "load", Health: health}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/cluster":        api.Cluster{},
 		"/problems":       []api.OpenProblem{},
 		"/ready":          api.Health{OK: true},
@@ -23,12 +25,12 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 		"/jobs/load/runs": api.Runs{Name: "load", Runs: []api.Run{failure}},
 		"/runs":           api.RunPage{Runs: []api.RunRecord{{Job: "load", Status: failure.Outcome, Run: &failure}}},
 	})}
-	want := []string{"exited with code 1; output: " + Plain(line) + "\n"}
+	want := []string{"exited with code 1; output: " + render.Plain(line) + "\n"}
 
-	run(t, env, "status").expect(t, ExitFailed, []string{"exited with code 1\n  " + Plain(line) + "\n"}, nil)
-	run(t, env, "status", "-format=json").expect(t, ExitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
-	run(t, env, "why", "load").expect(t, ExitOK, []string{"load failed: exited with code 1\n", Plain(line) + "\n"}, nil)
-	run(t, env, "job", "show", "load").expect(t, ExitOK, want, nil)
-	run(t, env, "job", "history", "load").expect(t, ExitOK, want, nil)
-	run(t, env, "runs").expect(t, ExitOK, want, nil)
+	run(t, env, "status").expect(t, base.ExitFailed, []string{"exited with code 1\n  " + render.Plain(line) + "\n"}, nil)
+	run(t, env, "status", "-format=json").expect(t, base.ExitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
+	run(t, env, "why", "load").expect(t, base.ExitOK, []string{"load failed: exited with code 1\n", render.Plain(line) + "\n"}, nil)
+	run(t, env, "job", "show", "load").expect(t, base.ExitOK, want, nil)
+	run(t, env, "job", "history", "load").expect(t, base.ExitOK, want, nil)
+	run(t, env, "runs").expect(t, base.ExitOK, want, nil)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func someEvents() []api.Event {
@@ -64,9 +65,9 @@ func TestEvents(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
+	env := map[string]string{base.EnvAddress: server.URL}
 	r := run(t, env, "events")
-	r.expect(t, ExitFailed, []string{"run-started"}, []string{"error: cannot reach an agent at " + server.URL + ": unexpected EOF"})
+	r.expect(t, base.ExitFailed, []string{"run-started"}, []string{"error: cannot reach an agent at " + server.URL + ": unexpected EOF"})
 	golden(t, "events.txt", r.out)
 	if asked != "/events" || after != "" {
 		t.Errorf("asked %s after %q", asked, after)
@@ -88,6 +89,6 @@ func TestEvents(t *testing.T) {
 		assert.Equal(t, fmt.Sprintf("x-%d", i), back.ID, "ID in %s", line)
 		assert.Equal(t, someEvents()[i].Kind, back.Kind, "kind in %s", line)
 	}
-	run(t, env, "events", "-kind=rolle").expect(t, ExitMisuse, nil, []string{`unknown event kind "rolle", did you mean "role"?`})
-	run(t, env, "events", "now").expect(t, ExitMisuse, nil, []string{`unexpected argument "now"`})
+	run(t, env, "events", "-kind=rolle").expect(t, base.ExitMisuse, nil, []string{`unknown event kind "rolle", did you mean "role"?`})
+	run(t, env, "events", "now").expect(t, base.ExitMisuse, nil, []string{`unexpected argument "now"`})
 }

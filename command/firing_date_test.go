@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -27,7 +27,7 @@ func awaitOutput(t *testing.T, env map[string]string, pattern string, args ...st
 func shownRound(t *testing.T, env map[string]string, args ...string) time.Time {
 	t.Helper()
 	r := run(t, env, append([]string{"chain", "show", "-format=json"}, args...)...)
-	r.requireCode(t, ExitOK)
+	r.requireCode(t, base.ExitOK)
 	var chain api.Chain
 	r.decode(t, &chain)
 	return chain.Firing.UTC()
@@ -44,14 +44,14 @@ jobs:
   - {name: release, after: upload, approval: true}
 `, "DIR", dir))
 	const date, round = "-at=2026-02-10", "2026-02-09 17:30:00Z"
-	run(t, env, "job", "run", "export", date).expect(t, ExitOK, []string{"Started export"}, []string{"-at 2026-02-09T17:30:00Z"})
+	run(t, env, "job", "run", "export", date).expect(t, base.ExitOK, []string{"Started export"}, []string{"-at 2026-02-09T17:30:00Z"})
 	awaitOutput(t, env, round+"\nState +upload failed", "chain", "show", "upload", date)
-	run(t, env, "why", "upload", date).expect(t, ExitOK, []string{"upload failed", "2026-02-10 02:30:00+09:00"}, nil)
+	run(t, env, "why", "upload", date).expect(t, base.ExitOK, []string{"upload failed", "2026-02-10 02:30:00+09:00"}, nil)
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "fixed"), nil, 0o600))
-	run(t, env, "chain", "retry", "export", date).expect(t, ExitOK, []string{"Started upload on a in the round of " + round}, nil)
+	run(t, env, "chain", "retry", "export", date).expect(t, base.ExitOK, []string{"Started upload on a in the round of " + round}, nil)
 	awaitOutput(t, env, "WAITING FOR APPROVAL", "chain", "show", "export", date)
-	run(t, env, "chain", "approve", "release", date).expect(t, ExitOK, []string{"Approved release in the round of " + round}, nil)
+	run(t, env, "chain", "approve", "release", date).expect(t, base.ExitOK, []string{"Approved release in the round of " + round}, nil)
 }
 
 func TestDateWithSeveralFiringsOrNone(t *testing.T) {
@@ -65,22 +65,22 @@ jobs:
 	const date = "-at=2026-02-10"
 	both := []string{"several firings or rounds on 2026-02-10 (Europe/Berlin)", "-at 2026-02-10T05:00:00Z (06:00:00 CET)", "-at 2026-02-10T17:00:00Z"}
 	for _, command := range []string{"why twice", "job run twice", "chain show step", "chain retry twice", "chain approve step"} {
-		run(t, env, append(strings.Fields(command), date)...).expect(t, ExitFailed, nil, both)
+		run(t, env, append(strings.Fields(command), date)...).expect(t, base.ExitFailed, nil, both)
 	}
-	run(t, env, "why", "often", date).expect(t, ExitFailed, nil, []string{"T09:23:00Z\nhint: only the first 24 are listed"})
+	run(t, env, "why", "often", date).expect(t, base.ExitFailed, nil, []string{"T09:23:00Z\nhint: only the first 24 are listed"})
 
 	// The day has one round now, but still two firings.
-	run(t, env, "job", "run", "twice", "-at=2026-02-10T17:00:00Z", "-wait").requireCode(t, ExitOK)
+	run(t, env, "job", "run", "twice", "-at=2026-02-10T17:00:00Z", "-wait").requireCode(t, base.ExitOK)
 	assert.WithinDuration(t, time.Date(2026, 2, 10, 17, 0, 0, 0, time.UTC), shownRound(t, env, "twice", date), 0, "the only round of the day")
-	run(t, env, "job", "run", "twice", date, "-again").expect(t, ExitFailed, nil, both)
+	run(t, env, "job", "run", "twice", date, "-again").expect(t, base.ExitFailed, nil, both)
 
 	// At noon, the day's second firing is still in the future.
-	run(t, env, "why", "twice", "-at=2026-03-01").expect(t, ExitOK, []string{"2026-03-01 06:00:00+01:00"}, nil)
+	run(t, env, "why", "twice", "-at=2026-03-01").expect(t, base.ExitOK, []string{"2026-03-01 06:00:00+01:00"}, nil)
 
 	none := []string{"twice has no past firing or round on 2025-02-10"}
-	run(t, env, "chain", "show", "twice", "-at=2025-02-10").expect(t, ExitOK, []string{"unknown round"}, none)
-	run(t, env, "job", "run", "twice", "-at=2025-02-10").expect(t, ExitFailed, nil, none)
-	run(t, env, "why", "twise", date).expect(t, ExitFailed, nil, []string{`has no job "twise"`})
+	run(t, env, "chain", "show", "twice", "-at=2025-02-10").expect(t, base.ExitOK, []string{"unknown round"}, none)
+	run(t, env, "job", "run", "twice", "-at=2025-02-10").expect(t, base.ExitFailed, nil, none)
+	run(t, env, "why", "twise", date).expect(t, base.ExitFailed, nil, []string{`has no job "twise"`})
 }
 
 func TestExactMatchOfADateComesFirst(t *testing.T) {
@@ -93,11 +93,11 @@ jobs:
 `)
 	const date = "-at=2026-02-10"
 	midnight := time.Date(2026, 2, 10, 0, 0, 0, 0, time.UTC)
-	run(t, env, "why", "eastern", date).expect(t, ExitOK, []string{"2026-02-10 09:00:00+09:00"}, nil)
+	run(t, env, "why", "eastern", date).expect(t, base.ExitOK, []string{"2026-02-10 09:00:00+09:00"}, nil)
 
-	run(t, env, "job", "run", "hourly", "-at=2026-02-10T05:00:00Z", "-wait").requireCode(t, ExitOK)
+	run(t, env, "job", "run", "hourly", "-at=2026-02-10T05:00:00Z", "-wait").requireCode(t, base.ExitOK)
 	assert.WithinDuration(t, midnight.Add(5*time.Hour), shownRound(t, env, "hourly", date), 0, "the round while midnight has none")
-	run(t, env, "chain", "retry", "hourly", "-from=hourly", date).expect(t, ExitOK, []string{"in the round of 2026-02-10 00:00:00Z"}, nil)
+	run(t, env, "chain", "retry", "hourly", "-from=hourly", date).expect(t, base.ExitOK, []string{"in the round of 2026-02-10 00:00:00Z"}, nil)
 	assert.WithinDuration(t, midnight, shownRound(t, env, "hourly", date), 0, "the round after midnight has run")
 }
 
@@ -113,14 +113,14 @@ func TestDateNeverSelectsTheDayBefore(t *testing.T) {
 	expectRefusals := func() {
 		t.Helper()
 		for _, command := range []string{"why evening", "job run evening -again", "chain show step", "chain retry evening", "chain retry evening -from step", "chain approve step"} {
-			w.run(command+" -at 2026-02-10").expect(t, ExitFailed, nil, both)
+			w.run(command+" -at 2026-02-10").expect(t, base.ExitFailed, nil, both)
 		}
 	}
 	expectRefusals()
-	w.run("job run evening -at 2026-02-10T00:00:00Z -wait").requireCode(t, ExitOK)
+	w.run("job run evening -at 2026-02-10T00:00:00Z -wait").requireCode(t, base.ExitOK)
 	expectRefusals() // Now only the day before has a round.
 
-	w.run("job run mondays -at 2026-02-10").expect(t, ExitFailed, nil, []string{dayBefore, "no past firing or round on 2026-02-10"})
+	w.run("job run mondays -at 2026-02-10").expect(t, base.ExitFailed, nil, []string{dayBefore, "no past firing or round on 2026-02-10"})
 }
 
 func TestDateFindsRoundsThatOnlyTheArchiveHas(t *testing.T) {
@@ -130,8 +130,8 @@ jobs:
   - {name: first, schedule: "0 6,18 * 2 * 2026", command: exit 1}
   - {name: last, after: first, command: exit 0}
 `)
-	run(t, env, "job", "run", "first", "-at=2026-02-10T18:00:00Z", "-wait").requireCode(t, ExitFailed)
-	run(t, env, "chain", "run", "first", "-wait").requireCode(t, ExitFailed)
+	run(t, env, "job", "run", "first", "-at=2026-02-10T18:00:00Z", "-wait").requireCode(t, base.ExitFailed)
+	run(t, env, "chain", "run", "first", "-wait").requireCode(t, base.ExitFailed)
 	manual := shownRound(t, env, "first")
 	for range history.DefaultLimits().RunsPerJob + 1 {
 		run(t, env, "job", "run", "first", "-wait")
@@ -140,15 +140,6 @@ jobs:
 
 	assert.WithinDuration(t, manual, shownRound(t, env, "last", "-at", manual.Format(time.DateOnly)), 0, "the round that was started manually")
 	assert.WithinDuration(t, time.Date(2026, 2, 10, 18, 0, 0, 0, time.UTC), shownRound(t, env, "last", "-at=2026-02-10"), 0, "the round that ran months later")
-}
-
-func TestFiringsOfMissedRecords(t *testing.T) {
-	due := []time.Time{noon, noon.Add(time.Hour), noon.Add(2 * time.Hour), noon.Add(3 * time.Hour)}
-	d := Day{Date: timetext.Bound{Time: noon.Truncate(24 * time.Hour), IsDate: true}, Zone: time.UTC}
-	firings := func(m api.Missed) []time.Time { return d.filter(firingsOf(&api.RunRecord{Missed: &m}, due)) }
-	assert.Equal(t, due[1:2], firings(api.Missed{Firing: api.At(due[1])}), "one missed firing")
-	assert.Equal(t, due[1:3], firings(api.Missed{First: api.At(due[1]), Firing: api.At(due[2]), Count: 2}), "several missed firings")
-	assert.Empty(t, firings(api.Missed{Firing: api.At(noon), Code: api.StartForbidden}), "a refused manual start")
 }
 
 func TestJobTryWithADate(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func someFleet() api.Fleet {
@@ -32,26 +33,26 @@ func someFleet() api.Fleet {
 }
 
 func TestFleet(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/fleet": someFleet()})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/fleet": someFleet()})}
 	r := run(t, env, "fleet")
-	r.expect(t, ExitOK, []string{"JOB"}, nil)
+	r.expect(t, base.ExitOK, []string{"JOB"}, nil)
 	golden(t, "fleet.txt", r.out)
 
 	r = run(t, env, "fleet", "-job=feed")
-	r.expect(t, ExitOK, []string{"feed  yacron-a  running", "feed  yacron-b  due in 2 seconds"}, nil)
+	r.expect(t, base.ExitOK, []string{"feed  yacron-a  running", "feed  yacron-b  due in 2 seconds"}, nil)
 
 	r = run(t, env, "fleet", "-format=json")
-	r.expect(t, ExitOK, []string{"{"}, nil)
+	r.expect(t, base.ExitOK, []string{"{"}, nil)
 	var back api.Fleet
 	r.decode(t, &back)
 	require.Len(t, back.Nodes, 3, "nodes")
 	assert.Len(t, back.Nodes[0].Jobs, 5, "jobs of the first node")
-	run(t, env, "fleet", "-job=feeed").expect(t, ExitFailed, []string{"NODE"}, []string{`no node has a job "feeed", did you mean "feed"?`})
+	run(t, env, "fleet", "-job=feeed").expect(t, base.ExitFailed, []string{"NODE"}, []string{`no node has a job "feeed", did you mean "feed"?`})
 }
 
 func TestFleetOfNobody(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/fleet": api.Fleet{}})}
-	run(t, env, "fleet").expect(t, ExitOK, []string{"This agent has no data from other nodes"}, nil)
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/fleet": api.Fleet{}})}
+	run(t, env, "fleet").expect(t, base.ExitOK, []string{"This agent has no data from other nodes"}, nil)
 	if r := run(t, env, "fleet", "-format=json"); r.out != "{\n  \"enabled\": false,\n  \"nodes\": []\n}\n" {
 		t.Errorf("got %s", r.out)
 	}

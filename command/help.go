@@ -3,6 +3,8 @@ package command
 import (
 	"fmt"
 	"slices"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // helpFlags request help in any position.
@@ -35,16 +37,16 @@ var topics = []topic{
 }
 
 // overview lists the everyday commands.
-func overview(all []*Command) string {
+func overview(all []*base.Command) string {
 	return listCommands(all, everyday) + "\nyacron2 help all lists all commands."
 }
 
-func listCommands(all []*Command, topics ...topic) string {
+func listCommands(all []*base.Command, topics ...topic) string {
 	text := "Usage: yacron2 COMMAND [options] [arguments]\n\nA cron agent, alone or as a cluster that runs each job once.\n"
 	for _, topic := range topics {
 		text += "\n" + topic.heading + ":\n"
 		for _, name := range topic.commands {
-			c := all[slices.IndexFunc(all, func(c *Command) bool { return c.Name == name })]
+			c := all[slices.IndexFunc(all, func(c *base.Command) bool { return c.Name == name })]
 			text += fmt.Sprintf("  %-16s  %s\n", name, c.Synopsis())
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestJobLogs(t *testing.T) {
@@ -41,32 +42,32 @@ func TestJobLogs(t *testing.T) {
 		_, _ = io.WriteString(w, text)
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
-	if r := run(t, env, "job", "logs", "-f", "a b"); r != (result{ExitOK, "one\n\n", "two\n"}) {
+	env := map[string]string{base.EnvAddress: server.URL}
+	if r := run(t, env, "job", "logs", "-f", "a b"); r != (result{base.ExitOK, "one\n\n", "two\n"}) {
 		t.Errorf("got %+v", r)
 	}
-	if r := run(t, env, "job", "logs", "a b"); r != (result{ExitOK, "one\n", ""}) {
+	if r := run(t, env, "job", "logs", "a b"); r != (result{base.ExitOK, "one\n", ""}) {
 		t.Errorf("so far: got %+v", r)
 	}
 	const raw = "\x1b[31mred\x1b[0m\tü\n"
 	if r := run(t, env, "job", "logs", "colours"); r.out != raw {
 		t.Errorf("to a pipe: %q", r.out)
 	}
-	terminal := map[string]string{EnvAddress: server.URL, "TERM": "xterm"}
+	terminal := map[string]string{base.EnvAddress: server.URL, "TERM": "xterm"}
 	if r := run(t, terminal, "job", "logs", "colours"); r.out != `\x1b[31mred\x1b[0m`+"\tü\n" {
 		t.Errorf("to a terminal: %q", r.out)
 	}
 	if r := run(t, terminal, "job", "logs", "-raw", "colours"); r.out != raw {
 		t.Errorf("raw, to a terminal: %q", r.out)
 	}
-	run(t, env, "job", "logs", "new").expect(t, ExitOK, nil, []string{"new has not run yet"})
-	run(t, env, "job", "logs", "new", "-cluster=false").expect(t, ExitOK, nil, []string{"new has not run at " + server.URL + " yet"})
-	run(t, env, "job", "logs", "cut").expect(t, ExitFailed, []string{"one\n"}, []string{"cannot reach an agent"})
-	run(t, env, "job", "logs", "odd").expect(t, ExitFailed, nil, []string{"the response is not from a yacron2 agent"})
-	run(t, env, "job", "logs", "nw").expect(t, ExitFailed, nil, []string{`no job "nw", did you mean "new"?`})
-	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, ExitMisuse, nil, []string{"are mutually exclusive"})
-	run(t, env, "job", "logs", "new", "-run=").expect(t, ExitMisuse, nil, []string{"needs the ID"})
-	run(t, env, "job", "logs").expect(t, ExitMisuse, nil, []string{"a job name is required"})
+	run(t, env, "job", "logs", "new").expect(t, base.ExitOK, nil, []string{"new has not run yet"})
+	run(t, env, "job", "logs", "new", "-cluster=false").expect(t, base.ExitOK, nil, []string{"new has not run at " + server.URL + " yet"})
+	run(t, env, "job", "logs", "cut").expect(t, base.ExitFailed, []string{"one\n"}, []string{"cannot reach an agent"})
+	run(t, env, "job", "logs", "odd").expect(t, base.ExitFailed, nil, []string{"the response is not from a yacron2 agent"})
+	run(t, env, "job", "logs", "nw").expect(t, base.ExitFailed, nil, []string{`no job "nw", did you mean "new"?`})
+	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, base.ExitMisuse, nil, []string{"are mutually exclusive"})
+	run(t, env, "job", "logs", "new", "-run=").expect(t, base.ExitMisuse, nil, []string{"needs the ID"})
+	run(t, env, "job", "logs").expect(t, base.ExitMisuse, nil, []string{"a job name is required"})
 }
 
 // status calls a job with a lost run failing, so -failed must find that run.
@@ -84,6 +85,6 @@ func TestLogsOfALostRun(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	run(t, map[string]string{EnvAddress: server.URL}, "job", "logs", "dump", "-failed").
-		expect(t, ExitOK, []string{"one\n"}, []string{"run 7 started on node a at 2026-03-01 02:00:00Z, and was lost"})
+	run(t, map[string]string{base.EnvAddress: server.URL}, "job", "logs", "dump", "-failed").
+		expect(t, base.ExitOK, []string{"one\n"}, []string{"run 7 started on node a at 2026-03-01 02:00:00Z, and was lost"})
 }

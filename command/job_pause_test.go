@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestJobPause(t *testing.T) {
@@ -49,20 +50,20 @@ func TestJobPause(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL, "USER": "eve"}
+	env := map[string]string{base.EnvAddress: server.URL, "USER": "eve"}
 
-	run(t, env, "job", "pause", "clean up").expect(t, ExitOK, []string{"Paused clean up on all nodes until 2026-03-01 13:00:00Z.\n"}, nil)
+	run(t, env, "job", "pause", "clean up").expect(t, base.ExitOK, []string{"Paused clean up on all nodes until 2026-03-01 13:00:00Z.\n"}, nil)
 	if asked != "POST /jobs/clean%20up/pause?scope=cluster" || body != `{"seconds":3600,"by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)
 	}
 	for option, seconds := range map[string]string{"90s": "90", "1.5h": "5400", "7d": "604800", "0.5d": "43200", "30d": "2592000"} {
-		run(t, env, "job", "pause", "-for", option, "-note=disk is full", "-by=bob", "backup").expect(t, ExitOK, []string{"Paused"}, nil)
+		run(t, env, "job", "pause", "-for", option, "-note=disk is full", "-by=bob", "backup").expect(t, base.ExitOK, []string{"Paused"}, nil)
 		if want := `{"seconds":` + seconds + `,"note":"disk is full","by":"bob"}`; body != want {
 			t.Errorf("-for=%s sent %s, want %s", option, body, want)
 		}
 	}
-	run(t, env, "job", "pause", "upload").expect(t, ExitOK, []string{"the chain waits at this step, and continues after the pause.\n"}, nil)
-	run(t, env, "job", "pause", "-until=2026-03-01T20:00:00+01:00", "backup").expect(t, ExitOK, []string{"Paused"}, nil)
+	run(t, env, "job", "pause", "upload").expect(t, base.ExitOK, []string{"the chain waits at this step, and continues after the pause.\n"}, nil)
+	run(t, env, "job", "pause", "-until=2026-03-01T20:00:00+01:00", "backup").expect(t, base.ExitOK, []string{"Paused"}, nil)
 	if want := `{"until":"2026-03-01T19:00:00+00:00","by":"eve"}`; body != want {
 		t.Errorf("-until sent %s, want %s", body, want)
 	}
@@ -71,33 +72,33 @@ func TestJobPause(t *testing.T) {
 	r.decode(t, &back)
 	assert.Equal(t, api.NullString("eve"), back.Pause.By, "author of the pause")
 	assert.WithinDuration(t, noon.Add(time.Hour), back.Pause.Until.Time, 0, "end of the pause")
-	run(t, env, "job", "resume", "backup").expect(t, ExitOK, []string{"Resumed backup on all nodes.\n"}, nil)
+	run(t, env, "job", "resume", "backup").expect(t, base.ExitOK, []string{"Resumed backup on all nodes.\n"}, nil)
 	if asked != "POST /jobs/backup/resume?scope=cluster" || body != "" {
 		t.Errorf("sent %s with %q", asked, body)
 	}
-	run(t, env, "job", "resume", "idle", "-cluster=false").expect(t, ExitFailed, nil, []string{"error: request failed: job 'idle' is not paused\n"})
-	run(t, env, "job", "pause", "-all", "-note", "new disks").expect(t, ExitOK, []string{"Paused all jobs on all nodes until"}, nil)
+	run(t, env, "job", "resume", "idle", "-cluster=false").expect(t, base.ExitFailed, nil, []string{"error: request failed: job 'idle' is not paused\n"})
+	run(t, env, "job", "pause", "-all", "-note", "new disks").expect(t, base.ExitOK, []string{"Paused all jobs on all nodes until"}, nil)
 	if asked != "POST /pause?match=%2A" || body != `{"seconds":3600,"note":"new disks","by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)
 	}
-	run(t, env, "job", "resume", "-match=backup-*").expect(t, ExitOK, []string{"Resumed the jobs that match backup-* on all nodes.\n"}, []string{"no job matches"})
+	run(t, env, "job", "resume", "-match=backup-*").expect(t, base.ExitOK, []string{"Resumed the jobs that match backup-* on all nodes.\n"}, []string{"no job matches"})
 	if asked != "POST /resume?match=backup-%2A" {
 		t.Errorf("sent %s", asked)
 	}
 	for _, verb := range []string{"pause", "resume"} {
-		run(t, env, "job", verb, "-all", "backup").expect(t, ExitMisuse, nil, []string{"a job name cannot be combined with -all"})
-		run(t, env, "job", verb, "bakcup").expect(t, ExitFailed, nil, []string{`no job "bakcup", did you mean "backup"?`})
-		run(t, env, "job", verb).expect(t, ExitMisuse, nil, []string{"specify a job"})
-		run(t, env, "job", verb, "bakcup", "backup").expect(t, ExitFailed, []string{"d backup on all nodes"}, []string{`no job "bakcup"`})
+		run(t, env, "job", verb, "-all", "backup").expect(t, base.ExitMisuse, nil, []string{"a job name cannot be combined with -all"})
+		run(t, env, "job", verb, "bakcup").expect(t, base.ExitFailed, nil, []string{`no job "bakcup", did you mean "backup"?`})
+		run(t, env, "job", verb).expect(t, base.ExitMisuse, nil, []string{"specify a job"})
+		run(t, env, "job", verb, "bakcup", "backup").expect(t, base.ExitFailed, []string{"d backup on all nodes"}, []string{`no job "bakcup"`})
 	}
 	for _, length := range []string{"", "x", "5", "-1h", "0s", "31d", "721h", "d", "NaNd", "1e300d"} {
-		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, ExitMisuse, nil, []string{"must be 1s to 30d"})
+		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, base.ExitMisuse, nil, []string{"must be 1s to 30d"})
 	}
 	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "2026-04-01"} {
-		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, ExitMisuse, nil, []string{"must be within the next 30 days"})
+		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, base.ExitMisuse, nil, []string{"must be within the next 30 days"})
 	}
-	run(t, env, "job", "pause", "backup", "-until=soon").expect(t, ExitMisuse, nil, []string{"expected a time such as 09:00, 2026"})
-	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, ExitMisuse, nil, []string{"-for and -until are mutually exclusive"})
+	run(t, env, "job", "pause", "backup", "-until=soon").expect(t, base.ExitMisuse, nil, []string{"expected a time such as 09:00, 2026"})
+	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, base.ExitMisuse, nil, []string{"-for and -until are mutually exclusive"})
 }
 
 func TestPausedJobsShow(t *testing.T) {
@@ -105,12 +106,12 @@ func TestPausedJobsShow(t *testing.T) {
 	job.Paused = &api.Pause{Since: api.At(noon), Until: api.At(noon.Add(time.Hour)), Note: "disk is full", By: "eve"}
 	endless := someJobs()[4]
 	endless.Paused = &api.Pause{Since: api.At(noon)}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/jobs": []api.Job{job, endless}, "/jobs/backup": job, "/jobs/feed": endless})}
-	run(t, env, "job", "list").expect(t, ExitOK, []string{"paused until 2026-03-01 13:00:00Z"}, nil)
-	run(t, env, "job", "show", "backup").expect(t, ExitOK, []string{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/jobs": []api.Job{job, endless}, "/jobs/backup": job, "/jobs/feed": endless})}
+	run(t, env, "job", "list").expect(t, base.ExitOK, []string{"paused until 2026-03-01 13:00:00Z"}, nil)
+	run(t, env, "job", "show", "backup").expect(t, base.ExitOK, []string{
 		"State     paused until 2026-03-01 13:00:00Z\n", "Paused    until 2026-03-01 13:00:00Z by eve: disk is full\n",
 	}, nil)
-	run(t, env, "job", "show", "feed").expect(t, ExitOK, []string{"Paused    until it is resumed\n"}, nil)
+	run(t, env, "job", "show", "feed").expect(t, base.ExitOK, []string{"Paused    until it is resumed\n"}, nil)
 }
 
 func TestPatternsAddUp(t *testing.T) {
@@ -120,13 +121,13 @@ jobs:
   - {name: billing-a, command: exit 0, schedule: manual}
   - {name: other, command: exit 0, schedule: manual}
 `)
-	assert.Len(t, runJSON[[]api.ClusterPause](t, env, "pause -match export-* -match billing-*", ExitOK), 2, "results")
+	assert.Len(t, runJSON[[]api.ClusterPause](t, env, "pause -match export-* -match billing-*", base.ExitOK), 2, "results")
 	assert.Equal(t, []string{"export-a", "billing-a"}, pausedJobs(t, env), "paused jobs")
-	run(t, env, "resume", "-match", "export-*", "-match", "billing-*").expect(t, ExitOK, []string{"match export-*", "match billing-*"}, nil)
+	run(t, env, "resume", "-match", "export-*", "-match", "billing-*").expect(t, base.ExitOK, []string{"match export-*", "match billing-*"}, nil)
 	assert.Empty(t, pausedJobs(t, env), "paused jobs after resume")
-	run(t, env, "pause", "-match", "typo", "-match", "o*").expect(t, ExitFailed, nil, []string{`no job "typo"`, "nothing was changed"})
+	run(t, env, "pause", "-match", "typo", "-match", "o*").expect(t, base.ExitFailed, nil, []string{`no job "typo"`, "nothing was changed"})
 	assert.Empty(t, pausedJobs(t, env), "paused jobs after a misspelled name")
-	run(t, env, "pause", "other", "-match", "").expect(t, ExitMisuse, nil, []string{"-match is empty"})
+	run(t, env, "pause", "other", "-match", "").expect(t, base.ExitMisuse, nil, []string{"-match is empty"})
 }
 
 func TestPauseFailsIfItReachesNoNodeOfTheJob(t *testing.T) {
@@ -144,26 +145,26 @@ func TestPauseFailsIfItReachesNoNodeOfTheJob(t *testing.T) {
 		unreached string
 		code      int
 	}{
-		"a majority":             {gossip, []api.Job{leader}, "c w", ExitOK},
-		"a minority":             {gossip, []api.Job{leader}, "b c", ExitFailed},
-		"a minority, EveryNode":  {gossip, []api.Job{{Name: "j", ClusterPolicy: "EveryNode"}}, "b c", ExitOK},
-		"the tagged node":        {gossip, []api.Job{onWeb}, "c", ExitOK},
-		"not the tagged node":    {gossip, []api.Job{onWeb}, "w", ExitFailed},
-		"not the host":           {gossip, []api.Job{{Name: "j", Host: "w"}}, "w", ExitFailed},
-		"one of two hosts":       {gossip, []api.Job{{Name: "j", Host: "w"}, {Name: "j", Host: "b"}}, "w", ExitOK},
-		"only a follower":        {lease, []api.Job{leader}, "b", ExitFailed},
-		"only the lease's owner": {holder, []api.Job{leader}, "b", ExitOK},
+		"a majority":             {gossip, []api.Job{leader}, "c w", base.ExitOK},
+		"a minority":             {gossip, []api.Job{leader}, "b c", base.ExitFailed},
+		"a minority, EveryNode":  {gossip, []api.Job{{Name: "j", ClusterPolicy: "EveryNode"}}, "b c", base.ExitOK},
+		"the tagged node":        {gossip, []api.Job{onWeb}, "c", base.ExitOK},
+		"not the tagged node":    {gossip, []api.Job{onWeb}, "w", base.ExitFailed},
+		"not the host":           {gossip, []api.Job{{Name: "j", Host: "w"}}, "w", base.ExitFailed},
+		"one of two hosts":       {gossip, []api.Job{{Name: "j", Host: "w"}, {Name: "j", Host: "b"}}, "w", base.ExitOK},
+		"only a follower":        {lease, []api.Job{leader}, "b", base.ExitFailed},
+		"only the lease's owner": {holder, []api.Job{leader}, "b", base.ExitOK},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := api.ClusterPause{Pause: &api.Pause{}, Unreached: strings.Fields(c.unreached)}
-			env := map[string]string{EnvAddress: serve(t, map[string]any{
+			env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 				"/cluster": c.cluster, "/jobs": c.jobs, "/jobs/j": c.jobs[0],
 				"/jobs/j/pause": result, "/jobs/j/resume": result, "/pause": result, "/resume": result, "/planned/withdraw": result,
 			})}
 			for _, line := range []string{"pause j", "pause j -format=json", "resume j", "pause -all", "resume -match j*", "resume j -from 2026-04-01"} {
 				r := run(t, env, strings.Fields(line)...)
 				assert.Equal(t, c.code, r.code, "exit code of %s\n%s", line, r.err)
-				assert.Equal(t, c.code == ExitFailed, strings.Contains(r.err, "can run j\nhint: it will still take effect"), "whether %s explains a failure\n%s", line, r.err)
+				assert.Equal(t, c.code == base.ExitFailed, strings.Contains(r.err, "can run j\nhint: it will still take effect"), "whether %s explains a failure\n%s", line, r.err)
 			}
 		})
 	}
@@ -171,8 +172,8 @@ func TestPauseFailsIfItReachesNoNodeOfTheJob(t *testing.T) {
 
 func TestResumeRefusesAMisspelledNameThatAPatternMatches(t *testing.T) {
 	env := runningAgent(t, "jobs: [{name: backup, command: exit 0, schedule: manual}]")
-	run(t, env, "pause", "-all").requireCode(t, ExitOK)
-	run(t, env, "resume", "bakup").expect(t, ExitFailed, nil, []string{`did you mean "backup"?`})
-	run(t, env, "resume", "backup").requireCode(t, ExitOK)
+	run(t, env, "pause", "-all").requireCode(t, base.ExitOK)
+	run(t, env, "resume", "bakup").expect(t, base.ExitFailed, nil, []string{`did you mean "backup"?`})
+	run(t, env, "resume", "backup").requireCode(t, base.ExitOK)
 	assert.Empty(t, pausedJobs(t, env), "paused jobs")
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestJobRunTakesATag(t *testing.T) {
@@ -27,11 +28,11 @@ func TestJobRunTakesATag(t *testing.T) {
 	defer server.Close()
 	const unseen = "warning: the tags of away:9443 are not known, because there is no connection\n"
 	for node, want := range map[string]result{
-		"web":    {ExitOK, "Started j on w1.\nStarted j on w2.\n", unseen},
-		"web+eu": {ExitOK, "Started j on w2.\n", unseen},
-		"db":     {ExitOK, "Started j on db.\n", ""},
-		"old":    {ExitFailed, "", `is not configured to run on any node with the tag "old"`},
-		"wbe":    {ExitFailed, "", `no known node has the name or the tag "wbe"`},
+		"web":    {base.ExitOK, "Started j on w1.\nStarted j on w2.\n", unseen},
+		"web+eu": {base.ExitOK, "Started j on w2.\n", unseen},
+		"db":     {base.ExitOK, "Started j on db.\n", ""},
+		"old":    {base.ExitFailed, "", `is not configured to run on any node with the tag "old"`},
+		"wbe":    {base.ExitFailed, "", `no known node has the name or the tag "wbe"`},
 	} {
 		t.Run(node, func(t *testing.T) {
 			got := run(t, nil, "job", "run", "j", "-node", node, "-address", server.URL)
@@ -45,5 +46,5 @@ func TestJobRunTakesATag(t *testing.T) {
 
 func TestJobRunSaysWhatStartsAJobOfOtherNodes(t *testing.T) {
 	env := runningAgent(t, "jobs: [{name: j, schedule: manual, command: x, nodes: [web]}]")
-	run(t, env, "job", "run", "j").expect(t, ExitFailed, nil, []string{"hint: yacron2 run j -node owner"})
+	run(t, env, "job", "run", "j").expect(t, base.ExitFailed, nil, []string{"hint: yacron2 run j -node owner"})
 }

@@ -16,6 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/control"
+	"github.com/yacron2/yacron2/command/render"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -103,7 +106,7 @@ func (o *outage) run(t *testing.T, options string) result {
 	handle("GET /jobs/j/runs/{id}/logs", o.logs)
 	server := httptest.NewServer(agentHandler(mux.ServeHTTP))
 	defer server.Close()
-	return runWithClock(o.now, map[string]string{EnvAddress: server.URL}, strings.Fields("job run j "+options)...)
+	return runWithClock(o.now, map[string]string{base.EnvAddress: server.URL}, strings.Fields("job run j "+options)...)
 }
 
 func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any {
@@ -111,7 +114,7 @@ func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any 
 		o.fail(w)
 		return nil
 	}
-	o.starts = append(o.starts, node+If(o.isOn(), " during the outage"))
+	o.starts = append(o.starts, node+render.If(o.isOn(), " during the outage"))
 	if o.beginAt(answerLost) {
 		o.fail(w)
 		return nil
@@ -218,9 +221,9 @@ func TestRollSurvivesAnOutage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var results []StartResult
+			var results []control.StartResult
 			c.run(t, "-node web -batch 1 -max-failures 1 -format=json").decode(t, &results)
-			assert.Equal(t, strings.Fields(c.results), lists.Map(results, func(r StartResult) string { return r.Result }), "results")
+			assert.Equal(t, strings.Fields(c.results), lists.Map(results, func(r control.StartResult) string { return r.Result }), "results")
 			assert.Equal(t, strings.Split(c.started, ","), c.starts, "starts")
 		})
 	}
@@ -232,7 +235,7 @@ func TestWaitPrintsEachLineOnceDespiteAnOutage(t *testing.T) {
 		for _, ofVoter := range []bool{false, true} {
 			o := &outage{begins: begins, lasts: 2 * time.Minute, ofVoter: ofVoter}
 			got := o.run(t, "-node a -wait")
-			got.requireCode(t, ExitOK)
+			got.requireCode(t, base.ExitOK)
 			assert.Equal(t, "line 1\nline 2\n", got.out, "output after an outage %s, of the voter: %t", begins, ofVoter)
 			require.Equal(t, []string{"a"}, o.starts, "starts")
 		}
@@ -250,7 +253,7 @@ func TestWaitPrintsTheOutputAfterAnUpgrade(t *testing.T) {
 func TestWaitGivesUpAfterFiveMinutes(t *testing.T) {
 	t.Parallel()
 	o := &outage{begins: duringRun, lasts: time.Hour}
-	o.run(t, "-node a -wait").expect(t, ExitFailed, []string{"line 1"}, []string{"lost the connection to a", "the result of run a is unknown"})
+	o.run(t, "-node a -wait").expect(t, base.ExitFailed, []string{"line 1"}, []string{"lost the connection to a", "the result of run a is unknown"})
 	assert.Equal(t, 6*time.Minute, o.elapsed, "time of the first attempt after the limit")
 }
 
@@ -264,21 +267,21 @@ func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
 		runs    []api.Run
 		want    int
 	}{
-		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, ExitOK},
-		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, ExitFailed},
-		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, ExitFailed},
-		"additional values":   {"", []api.Run{with("a", "1")}, ExitFailed},
-		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, ExitFailed},
-		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, ExitFailed},
-		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, ExitFailed},
-		"only an earlier run": {"", []api.Run{}, ExitFailed},
+		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, base.ExitOK},
+		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, base.ExitFailed},
+		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, base.ExitFailed},
+		"additional values":   {"", []api.Run{with("a", "1")}, base.ExitFailed},
+		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, base.ExitFailed},
+		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, base.ExitFailed},
+		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, base.ExitFailed},
+		"only an earlier run": {"", []api.Run{}, base.ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := &outage{begins: answerLost, lasts: -1, step: 4 * time.Second, newRuns: c.runs}
 			got := o.run(t, "-node a -wait "+c.options)
 			got.requireCode(t, c.want)
-			if c.want == ExitFailed {
+			if c.want == base.ExitFailed {
 				assert.Contains(t, got.err, "the result is unknown (yacron2 job history j -node a shows the runs)")
 			}
 		})
@@ -286,12 +289,12 @@ func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
 }
 
 func TestWaitReplacesASilentStream(t *testing.T) {
-	usual := StreamPatience
-	StreamPatience = time.Second
-	t.Cleanup(func() { StreamPatience = usual })
+	usual := control.StreamPatience
+	control.StreamPatience = time.Second
+	t.Cleanup(func() { control.StreamPatience = usual })
 
 	got := (&outage{stalls: true}).run(t, "-node a -wait")
-	got.requireCode(t, ExitOK)
+	got.requireCode(t, base.ExitOK)
 	assert.Equal(t, "line 1\nline 2\n", got.out, "output")
 	assert.NotContains(t, got.err, "lost the connection", "A job may just be quiet.")
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/control"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -113,30 +115,30 @@ func TestRollResults(t *testing.T) {
 		hosts, options, want string
 		code                 int
 	}{
-		{"c a b", "-batch 1", "succeeded succeeded succeeded", ExitOK},
-		{"a b-fails c", "-batch 1", "succeeded failed not-tried", ExitFailed},
-		{"a-fails b c-fails d", "-batch 1 -max-failures 1", "failed succeeded failed not-tried", ExitFailed},
-		{"a-fails b", "-batch 1 -max-failures 5 -wait", "failed succeeded", ExitFailed},
-		{"a-fails b-fails c", "-batch 2", "failed failed not-tried", ExitFailed},
-		{"a-down b", "-batch 1", "failed not-tried", ExitFailed},
-		{"a-unseen b", "-batch 1", "failed not-tried", ExitFailed},
-		{"a-lost b", "-batch 1", "failed not-tried", ExitFailed},
-		{"a b-away c-leaves d", "-batch 1", "succeeded away away succeeded", ExitOK},
-		{"a-away", "-batch 1", "away", ExitFailed},
+		{"c a b", "-batch 1", "succeeded succeeded succeeded", base.ExitOK},
+		{"a b-fails c", "-batch 1", "succeeded failed not-tried", base.ExitFailed},
+		{"a-fails b c-fails d", "-batch 1 -max-failures 1", "failed succeeded failed not-tried", base.ExitFailed},
+		{"a-fails b", "-batch 1 -max-failures 5 -wait", "failed succeeded", base.ExitFailed},
+		{"a-fails b-fails c", "-batch 2", "failed failed not-tried", base.ExitFailed},
+		{"a-down b", "-batch 1", "failed not-tried", base.ExitFailed},
+		{"a-unseen b", "-batch 1", "failed not-tried", base.ExitFailed},
+		{"a-lost b", "-batch 1", "failed not-tried", base.ExitFailed},
+		{"a b-away c-leaves d", "-batch 1", "succeeded away away succeeded", base.ExitOK},
+		{"a-away", "-batch 1", "away", base.ExitFailed},
 	} {
 		t.Run(c.hosts, func(t *testing.T) {
 			t.Parallel()
 			hosts := &scriptedHosts{job: api.Job{Name: "j", Nodes: []string{"web"}}, names: strings.Fields(c.hosts)}
-			results := runJSON[[]StartResult](t, map[string]string{EnvAddress: hosts.serve(t)}, "job run j -node web "+c.options, c.code)
-			assert.Equal(t, slices.Sorted(slices.Values(hosts.names)), lists.Map(results, func(r StartResult) string { return r.Node }), "hosts")
-			assert.Equal(t, strings.Fields(c.want), lists.Map(results, func(r StartResult) string { return r.Result }), "results")
+			results := runJSON[[]control.StartResult](t, map[string]string{base.EnvAddress: hosts.serve(t)}, "job run j -node web "+c.options, c.code)
+			assert.Equal(t, slices.Sorted(slices.Values(hosts.names)), lists.Map(results, func(r control.StartResult) string { return r.Node }), "hosts")
+			assert.Equal(t, strings.Fields(c.want), lists.Map(results, func(r control.StartResult) string { return r.Result }), "results")
 		})
 	}
 }
 
 func TestRollKeepsToItsBatchSize(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: strings.Fields("a b c d e f g h i j k l")}
-	run(t, nil, "job", "run", "j", "-node", "web", "-batch", "3", "-address", hosts.serve(t)).requireCode(t, ExitOK)
+	run(t, nil, "job", "run", "j", "-node", "web", "-batch", "3", "-address", hosts.serve(t)).requireCode(t, base.ExitOK)
 	assert.ElementsMatch(t, hosts.names, hosts.started, "started hosts")
 	assert.LessOrEqual(t, hosts.mostRunning, 3, "runs at a time")
 }
@@ -145,7 +147,7 @@ func TestRollShowsItsProgress(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j", CaptureStdout: true}, names: strings.Fields("a b-away c-fails d e")}
 	address := hosts.serve(t)
 	got := run(t, nil, "job", "run", "j", "-node", "web", "-batch", "1", "-wait", "-address", address)
-	want := result{ExitFailed, `Running j on 4 hosts, 1 at a time.
+	want := result{base.ExitFailed, `Running j on 4 hosts, 1 at a time.
 a: started
 a: output
 [1/4] a: succeeded
@@ -165,50 +167,41 @@ Not tried: d, e
 func TestRollAcceptsAListOfHosts(t *testing.T) {
 	for list, want := range map[string]string{"b": "b", "c,a": "a c", "c,b,c": "b c", "a,": "a"} {
 		hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: strings.Fields("a b c")}
-		run(t, nil, "job", "run", "j", "-node", list, "-batch", "1", "-address", hosts.serve(t)).requireCode(t, ExitOK)
+		run(t, nil, "job", "run", "j", "-node", list, "-batch", "1", "-address", hosts.serve(t)).requireCode(t, base.ExitOK)
 		assert.Equal(t, strings.Fields(want), hosts.started, "started hosts with -node %s", list)
 	}
 }
 
 func TestRollChecksAllListedHostsFirst(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j", Nodes: []string{"a", "b"}}, names: strings.Fields("a b c")}
-	env := map[string]string{EnvAddress: hosts.serve(t)}
+	env := map[string]string{base.EnvAddress: hosts.serve(t)}
 	for _, other := range []string{"c", "typo", "web"} {
-		run(t, env, "job", "run", "j", "-node", "a,"+other, "-batch", "1").expect(t, ExitFailed, nil, []string{"on a host named " + other, "it runs on a, b"})
+		run(t, env, "job", "run", "j", "-node", "a,"+other, "-batch", "1").expect(t, base.ExitFailed, nil, []string{"on a host named " + other, "it runs on a, b"})
 	}
 	assert.Empty(t, hosts.started, "started hosts")
 }
 
 func TestStoppedRollCanBeContinued(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j", Parameters: []api.Parameter{{Name: "KEY"}}}, names: strings.Fields("a-fails b-fails c d")}
-	env := map[string]string{EnvAddress: hosts.serve(t)}
+	env := map[string]string{base.EnvAddress: hosts.serve(t)}
 	advice := advisedCommands(run(t, env, strings.Fields("job run j -node web -batch 1 -max-failures 1 -set KEY=secret -token secret")...))
 	require.Equal(t, []string{"run j -node c,d -batch 1 -max-failures 1 -set KEY=<value> -token <value>"}, advice)
-	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], "<value>", "secret"))...).requireCode(t, ExitOK)
+	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], "<value>", "secret"))...).requireCode(t, base.ExitOK)
 	assert.Equal(t, hosts.names, hosts.started, "hosts that both commands have started")
-}
-
-func TestContinuationDoesNotTakeAHostForATag(t *testing.T) {
-	cluster := api.Cluster{Peers: []api.Peer{
-		{NodeName: "done", Tags: []string{"web"}, Confined: true},
-		{NodeName: "web", Tags: []string{"web"}, Confined: true},
-	}}
-	assert.Equal(t, "web,", nodeOption(&cluster, []string{"web"}), "a name that is also a tag")
-	assert.Equal(t, "done", nodeOption(&cluster, []string{"done"}), "an ordinary name")
 }
 
 func TestRollAllowsForbidOnlyOnOneHostAtATime(t *testing.T) {
 	t.Parallel()
 	hosts := &scriptedHosts{job: api.Job{Name: "j", ClusterPolicy: "Leader", ConcurrencyPolicy: "Forbid"}, names: []string{"a", "b-lags"}}
-	env := map[string]string{EnvAddress: hosts.serve(t)}
-	run(t, env, "job", "run", "j", "-node", "web", "-batch", "2").expect(t, ExitFailed, nil, []string{"use -batch 1"})
-	run(t, env, "job", "run", "j", "-node", "web", "-batch", "1").requireCode(t, ExitOK)
+	env := map[string]string{base.EnvAddress: hosts.serve(t)}
+	run(t, env, "job", "run", "j", "-node", "web", "-batch", "2").expect(t, base.ExitFailed, nil, []string{"use -batch 1"})
+	run(t, env, "job", "run", "j", "-node", "web", "-batch", "1").requireCode(t, base.ExitOK)
 	assert.Equal(t, hosts.names, hosts.started, "started hosts, of which the second has refused once")
 }
 
 func TestRollRejectsInvalidUsage(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: []string{"a"}}
-	env := map[string]string{EnvAddress: hosts.serve(t)}
+	env := map[string]string{base.EnvAddress: hosts.serve(t)}
 	for options, want := range map[string]string{
 		"-batch 1":                            "-batch needs -node",
 		"-batch 1 -node owner":                "-batch needs -node",
@@ -218,16 +211,16 @@ func TestRollRejectsInvalidUsage(t *testing.T) {
 		"-batch 1 -node web -at 2026-01-01":   "cannot be combined with -at",
 		"-max-failures 1 -node web":           "-max-failures needs -batch",
 	} {
-		run(t, env, strings.Fields("job run j "+options)...).expect(t, ExitMisuse, nil, []string{want})
+		run(t, env, strings.Fields("job run j "+options)...).expect(t, base.ExitMisuse, nil, []string{want})
 	}
 	assert.Empty(t, hosts.started, "started hosts")
 
 	lease := serveCluster(t, api.Cluster{Enabled: true, Lease: &api.Lease{}})
-	run(t, nil, "job", "run", "j", "-node", "web", "-batch", "1", "-address", lease).expect(t, ExitFailed, nil, []string{"lease backend"})
+	run(t, nil, "job", "run", "j", "-node", "web", "-batch", "1", "-address", lease).expect(t, base.ExitFailed, nil, []string{"lease backend"})
 }
 
 func TestWaitFindsEachRunByItsID(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: []string{"a", "b-fails"}}
-	results := runJSON[[]StartResult](t, map[string]string{EnvAddress: hosts.serve(t)}, "job run j -node web -wait", 7)
-	assert.Equal(t, []string{"run-a", "run-b-fails"}, lists.Map(results, func(r StartResult) string { return r.Run.ID }), "runs")
+	results := runJSON[[]control.StartResult](t, map[string]string{base.EnvAddress: hosts.serve(t)}, "job run j -node web -wait", 7)
+	assert.Equal(t, []string{"run-a", "run-b-fails"}, lists.Map(results, func(r control.StartResult) string { return r.Run.ID }), "runs")
 }

@@ -1,6 +1,10 @@
 package command
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/command/base"
+)
 
 func TestJobShowHasTheWholeDefinition(t *testing.T) {
 	env := runningAgent(t, `
@@ -15,10 +19,10 @@ jobs:
       fi
   - {name: step, after: backup, command: [sh, -c, "a | b", ""], nice: 5}
 `)
-	run(t, env, "job", "show", "backup").expect(t, ExitOK, []string{
+	run(t, env, "job", "show", "backup").expect(t, base.ExitOK, []string{
 		"Command   if true; then\n            echo first\n          fi\n",
 		"\nRuns with /bin/sh -e\nDefined in ",
 		"jobs.yaml:4\n  environment.PASSWORD  ***\n  executionTimeout      1h30m\n",
 	}, nil)
-	run(t, env, "job", "show", "step").expect(t, ExitOK, []string{" sh -c 'a | b' ''\n", "nice              5\n"}, nil)
+	run(t, env, "job", "show", "step").expect(t, base.ExitOK, []string{" sh -c 'a | b' ''\n", "nice              5\n"}, nil)
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -54,17 +54,17 @@ func TestJobList(t *testing.T) {
 	for name, jobs := range map[string][]api.Job{"alone": someJobs(), "spread": spreadJobs()} {
 		address := serve(t, map[string]any{"/jobs": jobs})
 		r := run(t, nil, "job", "list", "-address", address)
-		r.expect(t, ExitOK, []string{"JOB"}, nil)
+		r.expect(t, base.ExitOK, []string{"JOB"}, nil)
 		golden(t, "job/list-"+name+".txt", r.out)
 		r = run(t, nil, "job", "list", "-format=json", "-address", address)
-		r.expect(t, ExitOK, []string{"["}, nil)
+		r.expect(t, base.ExitOK, []string{"["}, nil)
 		var back []api.Job
 		r.decode(t, &back)
 		require.Len(t, back, len(jobs), "%s: jobs", name)
 		assert.Equal(t, "backup", back[0].Name, "%s: first job", name)
 	}
 	empty := serve(t, map[string]any{"/jobs": "[]"})
-	run(t, nil, "job", "list", "-address", empty).expect(t, ExitOK, []string{"This agent has no jobs.\n"}, nil)
+	run(t, nil, "job", "list", "-address", empty).expect(t, base.ExitOK, []string{"This agent has no jobs.\n"}, nil)
 	if r := run(t, nil, "job", "list", "-format=json", "-address", empty); r.out != "[]\n" {
 		t.Errorf("no jobs are %q", r.out)
 	}
@@ -78,14 +78,14 @@ func TestJobShow(t *testing.T) {
 	address := serve(t, answers)
 	for _, job := range someJobs() {
 		r := run(t, nil, "job", "show", job.Name, "-address", address)
-		r.expect(t, ExitOK, []string{job.Command}, nil)
+		r.expect(t, base.ExitOK, []string{job.Command}, nil)
 		golden(t, "job/show-"+strings.ReplaceAll(job.Name, " ", "-")+".txt", r.out)
 	}
-	run(t, nil, "job", "show", "-format=json", "-address", address, "--", "feed").expect(t, ExitOK, []string{`"name": "feed"`}, nil)
+	run(t, nil, "job", "show", "-format=json", "-address", address, "--", "feed").expect(t, base.ExitOK, []string{`"name": "feed"`}, nil)
 	gated := serve(t, map[string]any{"/jobs/backup": spreadJobs()[0]})
-	run(t, nil, "job", "show", "backup", "-address", gated).expect(t, ExitOK, []string{"Policy    Leader\n", "Owner     yacron-b\n"}, nil)
+	run(t, nil, "job", "show", "backup", "-address", gated).expect(t, base.ExitOK, []string{"Policy    Leader\n", "Owner     yacron-b\n"}, nil)
 	run(t, nil, "job", "show", "bakcup", "-address", address).
-		expect(t, ExitFailed, nil, []string{`error: the agent has no job "bakcup", did you mean "backup"?`, "hint: yacron2 jobs"})
+		expect(t, base.ExitFailed, nil, []string{`error: the agent has no job "bakcup", did you mean "backup"?`, "hint: yacron2 jobs"})
 }
 
 func TestJobHistory(t *testing.T) {
@@ -102,20 +102,20 @@ func TestJobHistory(t *testing.T) {
 	}
 	address := serve(t, map[string]any{"/jobs/a%2Fb/runs": answer, "/jobs/new/runs": api.Runs{Name: "new"}, "/jobs": someJobs()})
 	r := run(t, nil, "job", "history", "a/b", "-address", address)
-	r.expect(t, ExitOK, []string{"SCHEDULED"}, nil)
+	r.expect(t, base.ExitOK, []string{"SCHEDULED"}, nil)
 	golden(t, "job/history.txt", r.out)
 	r = run(t, nil, "job", "history", "-n=1", "a/b", "-address", address)
-	r.expect(t, ExitOK, []string{"retry abandoned"}, nil)
+	r.expect(t, base.ExitOK, []string{"retry abandoned"}, nil)
 	if strings.Contains(r.out, "schedule") {
 		t.Errorf("-n=1 lists more:\n%s", r.out)
 	}
-	run(t, nil, "job", "history", "-format=json", "a/b", "-address", address).expect(t, ExitOK, []string{`"name": "a/b"`, `"missed": [`}, nil)
+	run(t, nil, "job", "history", "-format=json", "a/b", "-address", address).expect(t, base.ExitOK, []string{`"name": "a/b"`, `"missed": [`}, nil)
 	if r := run(t, nil, "job", "history", "-format=json", "-n=2", "a/b", "-address", address); strings.Count(r.out, `"outcome"`) != 2 {
 		t.Errorf("-n=2 prints\n%s", r.out)
 	}
-	run(t, nil, "job", "history", "new", "-address", address).expect(t, ExitOK, []string{"new: no finished runs yet\n"}, nil)
-	run(t, nil, "job", "history", "feeed", "-address", address).expect(t, ExitFailed, nil, []string{`no job "feeed", did you mean "feed"?`})
-	run(t, nil, "job", "history", "-n=0", "a").expect(t, ExitMisuse, nil, []string{"-n=0: must be a number above 0"})
+	run(t, nil, "job", "history", "new", "-address", address).expect(t, base.ExitOK, []string{"new: no finished runs yet\n"}, nil)
+	run(t, nil, "job", "history", "feeed", "-address", address).expect(t, base.ExitFailed, nil, []string{`no job "feeed", did you mean "feed"?`})
+	run(t, nil, "job", "history", "-n=0", "a").expect(t, base.ExitMisuse, nil, []string{"-n=0: must be a number above 0"})
 }
 
 // With -node, the agent waits only a few seconds for a job to end, so the command watches the run.
@@ -124,11 +124,11 @@ func TestCancelWaitsForTheEnd(t *testing.T) {
 		runs []string // the run on node b in each answer; the last one repeats
 		code int
 	}{
-		"ends":              {[]string{"1", "1", "1", ""}, ExitOK},
-		"is followed":       {[]string{"1", "1", "2"}, ExitOK},
-		"is known too late": {[]string{"", "1", ""}, ExitOK},
-		"does not end":      {[]string{"1"}, ExitFailed},
-		"is never known":    {[]string{""}, ExitFailed},
+		"ends":              {[]string{"1", "1", "1", ""}, base.ExitOK},
+		"is followed":       {[]string{"1", "1", "2"}, base.ExitOK},
+		"is known too late": {[]string{"", "1", ""}, base.ExitOK},
+		"does not end":      {[]string{"1"}, base.ExitFailed},
+		"is never known":    {[]string{""}, base.ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var answers atomic.Int64
@@ -151,11 +151,11 @@ func TestCancelWaitsForTheEnd(t *testing.T) {
 			t.Cleanup(server.Close)
 			now := func() time.Time { return noon.Add(time.Duration(answers.Load()) * time.Minute / 5) }
 			r := runWithClock(now, nil, "cancel", "slow", "-node=b", "-address", server.URL)
-			if c.code == ExitOK {
-				r.expect(t, ExitOK, []string{"Cancelled slow on b.\n"}, nil)
+			if c.code == base.ExitOK {
+				r.expect(t, base.ExitOK, []string{"Cancelled slow on b.\n"}, nil)
 				assert.Len(t, c.runs, int(answers.Load()), "answers that the command has read")
 			} else {
-				r.expect(t, ExitFailed, nil, []string{"error: b: the run has not ended yet\nhint: the cancellation continues"})
+				r.expect(t, base.ExitFailed, nil, []string{"error: b: the run has not ended yet\nhint: the cancellation continues"})
 			}
 		})
 	}
@@ -176,10 +176,10 @@ func TestJobCancelFindsTheNodes(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
-	run(t, env, "job", "cancel", "long").expect(t, ExitMisuse, nil, []string{"running on several nodes: b, c"})
-	run(t, env, "job", "cancel", "long", "-node=all").expect(t, ExitOK, []string{"Cancelled long on b.\nCancelled long on c.\n"}, nil)
-	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, ExitFailed, nil, []string{"idle is not running on any node"})
+	env := map[string]string{base.EnvAddress: server.URL}
+	run(t, env, "job", "cancel", "long").expect(t, base.ExitMisuse, nil, []string{"running on several nodes: b, c"})
+	run(t, env, "job", "cancel", "long", "-node=all").expect(t, base.ExitOK, []string{"Cancelled long on b.\nCancelled long on c.\n"}, nil)
+	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, base.ExitFailed, nil, []string{"idle is not running on any node"})
 }
 
 func TestCancelAsksTheOwnerIfNoRunIsKnown(t *testing.T) {
@@ -198,9 +198,9 @@ func TestCancelAsksTheOwnerIfNoRunIsKnown(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
-	run(t, env, "cancel", "waiting").expect(t, ExitOK, []string{"Cancelled waiting on b.\n"}, nil)
-	run(t, env, "cancel", "idle").expect(t, ExitFailed, nil, []string{"is not running here"})
+	env := map[string]string{base.EnvAddress: server.URL}
+	run(t, env, "cancel", "waiting").expect(t, base.ExitOK, []string{"Cancelled waiting on b.\n"}, nil)
+	run(t, env, "cancel", "idle").expect(t, base.ExitFailed, nil, []string{"is not running here"})
 }
 
 func TestJobRunAndCancel(t *testing.T) {
@@ -221,55 +221,35 @@ func TestJobRunAndCancel(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
+	env := map[string]string{base.EnvAddress: server.URL}
 	for verb, done := range map[string]string{"run": "Started", "cancel": "Cancelled"} {
 		path := map[string]string{"run": "start", "cancel": "cancel"}[verb]
-		run(t, env, "job", verb, "clean up").expect(t, ExitOK, []string{done + " clean up at " + server.URL + ".\n"}, nil)
+		run(t, env, "job", verb, "clean up").expect(t, base.ExitOK, []string{done + " clean up at " + server.URL + ".\n"}, nil)
 		if want := "POST /jobs/clean%20up/" + path; asked != want {
 			t.Errorf("asked %q, want %q", asked, want)
 		}
-		run(t, env, "job", verb, "off").expect(t, ExitFailed, nil, []string{"error: request failed: job 'off' is disabled\n"})
-		run(t, env, "job", verb, "none").expect(t, ExitFailed, nil, []string{`error: the agent has no job "none"` + "\n"})
-		run(t, env, "job", verb).expect(t, ExitMisuse, nil, []string{"a job name is required"})
-		run(t, env, "job", verb, "").expect(t, ExitMisuse, nil, []string{"job name"})
+		run(t, env, "job", verb, "off").expect(t, base.ExitFailed, nil, []string{"error: request failed: job 'off' is disabled\n"})
+		run(t, env, "job", verb, "none").expect(t, base.ExitFailed, nil, []string{`error: the agent has no job "none"` + "\n"})
+		run(t, env, "job", verb).expect(t, base.ExitMisuse, nil, []string{"a job name is required"})
+		run(t, env, "job", verb, "").expect(t, base.ExitMisuse, nil, []string{"job name"})
 	}
-	run(t, env, "cancel", "a", "b").expect(t, ExitMisuse, nil, []string{`unexpected argument "b"`})
+	run(t, env, "cancel", "a", "b").expect(t, base.ExitMisuse, nil, []string{`unexpected argument "b"`})
 }
 
 func TestJobRunSaysWhatCameOfIt(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/jobs/good/start":    api.Start{State: api.StartStarted, RunID: "01a2"},
 		"/jobs/replace/start": api.Start{State: api.StartWaiting, RunID: "01a3", Reason: "it starts later"},
 		"/jobs/held/start":    api.Start{State: api.StartFailed, Reason: "an instance\x1b[1m runs"},
 	})}
-	run(t, env, "job", "run", "good").expect(t, ExitOK, []string{"Started good at ", ", run 01a2.\n"}, nil)
-	run(t, env, "job", "run", "replace").expect(t, ExitOK, []string{"Accepted replace at ", ", run 01a3: it starts later.\n"}, nil)
-	run(t, env, "job", "run", "held").expect(t, ExitFailed, nil, []string{`error: held did not start: an instance\x1b[1m runs`, "hint: yacron2 why held "})
+	run(t, env, "job", "run", "good").expect(t, base.ExitOK, []string{"Started good at ", ", run 01a2.\n"}, nil)
+	run(t, env, "job", "run", "replace").expect(t, base.ExitOK, []string{"Accepted replace at ", ", run 01a3: it starts later.\n"}, nil)
+	run(t, env, "job", "run", "held").expect(t, base.ExitFailed, nil, []string{`error: held did not start: an instance\x1b[1m runs`, "hint: yacron2 why held "})
 }
 
 func TestBackfillOfRefusedFiring(t *testing.T) {
 	env := runningAgent(t, "jobs: [{name: check what has run, command: exit 0, schedule: '@daily', enabled: false}]\n")
-	run(t, env, "job", "run", "check what has run", "-from=2026-02-01", "-to=2026-02-01").expect(t, ExitFailed, []string{"was not started"}, []string{"is disabled"})
-}
-
-func TestSecondsText(t *testing.T) {
-	for seconds, want := range map[float64]string{0: "0s", 0.0123: "12ms", 0.9: "900ms", 1.26: "1.3s", 59.94: "59.9s", 61.4: "1m1s", 7322: "2h2m2s"} {
-		if got := Seconds(&seconds); got != want {
-			t.Errorf("%v is %q, want %q", seconds, got, want)
-		}
-	}
-	if got := Seconds(nil); got != "" {
-		t.Errorf("nothing is %q", got)
-	}
-}
-
-// A job due within a second is shown as "due now", not "in 0 second".
-func TestStateTextOfWhatIsDue(t *testing.T) {
-	for in, want := range map[float64]string{-1: "due now", 0.4: "due now", 1: "due in 1 second", 90: "due in 90 seconds"} {
-		if got := stateText(&api.Job{Enabled: true, ScheduledIn: &in}, noon); got != want {
-			t.Errorf("%v gives %q, want %q", in, got, want)
-		}
-	}
+	run(t, env, "job", "run", "check what has run", "-from=2026-02-01", "-to=2026-02-01").expect(t, base.ExitFailed, []string{"was not started"}, []string{"is disabled"})
 }
 
 // The newest run does not tell whether a retry is pending, or why it is late.
@@ -294,23 +274,6 @@ jobs:
 	shows("; waiting: the job is paused", "why", "endless")
 }
 
-func TestRetryOfAnotherNodeIsShownUntilItIsDue(t *testing.T) {
-	failed := api.Run{Outcome: api.OutcomeFailure, FinishedAt: api.At(noon), RetryAt: api.At(noon.Add(time.Minute))}
-	job := &api.Job{Enabled: true, ScheduledIn: new(90.0), LastRun: &failed}
-	for now, want := range map[time.Time]string{noon.Add(time.Second): "retry due in 59 seconds", noon.Add(time.Hour): "due in 90 seconds"} {
-		if got := stateText(job, now); got != want {
-			t.Errorf("at %v: %q, want %q", now, got, want)
-		}
-	}
-}
-
-func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
-	nodes, err := matchingNodes(&api.Cluster{Enabled: true, NodeName: "a", Roster: []api.RosterMember{{Name: "a", Vote: true}, {Name: "b"}}}, nil)
-	if !slices.Equal(nodes, []string{"a", "b"}) {
-		t.Errorf("nodes %q, %v", nodes, err)
-	}
-}
-
 func TestWaitPrintsMoreLinesThanTheAgentBuffers(t *testing.T) {
 	t.Parallel()
 	env := runningAgent(t, "dataDir: "+t.TempDir()+"\njobs: [{name: j, command: seq 20000, schedule: manual, captureStdout: true}]\n")
@@ -319,7 +282,7 @@ func TestWaitPrintsMoreLinesThanTheAgentBuffers(t *testing.T) {
 		fmt.Fprintln(&want, i+1)
 	}
 	r := run(t, env, "job", "run", "-wait", "j")
-	assert.Equal(t, ExitOK, r.code, "exit code")
+	assert.Equal(t, base.ExitOK, r.code, "exit code")
 	assert.Empty(t, r.err, "standard error")
 	if r.out != want.String() { // too long for a diff
 		t.Errorf("got %d lines, want the numbers from 1 to 20000 in order", strings.Count(r.out, "\n"))
@@ -333,7 +296,7 @@ func TestBackfillWaitsForARunThatForbidsIt(t *testing.T) {
 	var backfill sync.WaitGroup
 	defer backfill.Wait()
 	backfill.Go(func() {
-		run(t, env, "job", "run", "j", "-from=2026-01-01", "-to=2026-01-01").expect(t, ExitOK, []string{"success"}, []string{"waiting: the job is still running"})
+		run(t, env, "job", "run", "j", "-from=2026-01-01", "-to=2026-01-01").expect(t, base.ExitOK, []string{"success"}, []string{"waiting: the job is still running"})
 	})
 	defer run(t, env, "job", "cancel", "j")
 	testutil.Await(t, "the refusal", func() bool { return strings.Contains(run(t, env, "why", "-verbose", "j").out, "manual start: ") })
@@ -346,12 +309,12 @@ func TestBackfillGivesUpBehindAStuckRun(t *testing.T) {
 	defer run(t, env, "job", "cancel", "j")
 	var out strings.Builder
 	now := noon
-	code := Run([]string{"job", "run", "j", "-from=2025-01-01", "-to=2026-01-01"}, Env{
+	code := Run([]string{"job", "run", "j", "-from=2025-01-01", "-to=2026-01-01"}, base.Env{
 		Stdout: &out, Stderr: &out, Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return false },
 		Now: func() time.Time { now = now.Add(10 * time.Second); return now },
 	})
 	text := out.String()
-	assert.Equal(t, ExitFailed, code, "exit code; output:\n%s", text)
+	assert.Equal(t, base.ExitFailed, code, "exit code; output:\n%s", text)
 	assert.Equal(t, 1, strings.Count(text, "waiting:"), "messages about waiting in:\n%s", text)
 	assert.Equal(t, 2, strings.Count(text, "did not start: the job is still running"), "abandoned firings in:\n%s", text)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // These tests follow the defaults that decide the result of a run, from the file to a real process.
@@ -86,7 +88,7 @@ func TestCrontabEntriesRunAsWritten(t *testing.T) {
 	require.NoError(t, os.WriteFile(crontab, []byte(entry+"SHELL=/bin/bash\n"+entry), 0o600))
 	dir := jobsDir(t, "include: ["+crontab+"]")
 	for _, name := range []string{"crontab:1", "crontab:3"} {
-		assert.Equal(t, ExitOK, run(t, nil, "job", "try", "-config-dir", dir, name).code, "exit code for %s", name)
+		assert.Equal(t, base.ExitOK, run(t, nil, "job", "try", "-config-dir", dir, name).code, "exit code for %s", name)
 	}
 }
 
@@ -134,8 +136,8 @@ jobs:
   - {name: load, schedule: manual, command: exit 0}
   - {name: announce, after: load, command: 'echo "[$ROWS]"', parameters: [{name: ROWS, from: load}]}
 `)
-	run(t, nil, "job", "try", "-config-dir", dir, "announce").expect(t, ExitFailed, nil, []string{"ROWS is required"})
-	run(t, nil, "job", "try", "-config-dir", dir, "announce", "-set", "ROWS=").expect(t, ExitOK, []string{"[]\n"}, []string{"success"})
+	run(t, nil, "job", "try", "-config-dir", dir, "announce").expect(t, base.ExitFailed, nil, []string{"ROWS is required"})
+	run(t, nil, "job", "try", "-config-dir", dir, "announce", "-set", "ROWS=").expect(t, base.ExitOK, []string{"[]\n"}, []string{"success"})
 }
 
 func TestResultOfAScript(t *testing.T) {

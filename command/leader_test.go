@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/nodes"
 )
 
 func TestLeader(t *testing.T) {
@@ -31,19 +33,19 @@ func TestLeader(t *testing.T) {
 		code, self int
 		out        []string
 	}{
-		{"leader", threeNodes(), ExitOK, ExitOK, []string{"Leader     yacron-a (this node)\n", "Quorum     yes, 3 of 3 nodes in agreement, 2 needed\n", "Conflicts  none\n"}},
-		{"follower", follower, ExitOK, ExitNo, []string{"Leader     yacron-a\n"}},
-		{"no quorum", headless, ExitNo, ExitNo, []string{"Leader     none\n", "Quorum     no, 1 of 3 nodes in agreement, 2 needed\n"}},
-		{"conflict", conflicting, ExitNo, ExitNo, []string{"Conflicts  two processes use the node name yacron-c: Leader jobs do not run\n"}},
-		{"troubled", troubled(), ExitNo, ExitNo, []string{"peers count 3, 5 nodes, this node counts 4; peers have different settings: electLeader False != True"}},
-		{"election off", quiet, ExitNo, ExitNo, []string{"none, leader election is off"}},
-		{"spread", spread(), ExitOK, ExitNo, []string{"none, jobs are spread over the nodes"}},
-		{"spread without quorum", split, ExitNo, ExitNo, []string{"none, jobs are spread over the nodes", "Quorum     no, "}},
-		{"spread with a conflict", spreadConflict, ExitNo, ExitNo, []string{"Leader jobs do not run"}},
-		{"lease in a full store", full, ExitNo, ExitNo, []string{"Leader     yacron-b\n"}},
-		{"lease", byLease(), ExitOK, ExitNo, []string{"Leader     yacron-b\n", "Quorum     the store is reachable\n"}},
-		{"lease without store", storeless, ExitNo, ExitNo, []string{"Leader     none\n", "Quorum     the store is unreachable\n"}},
-		{"alone", api.Cluster{}, ExitNo, ExitNo, []string{"This agent has no cluster"}},
+		{"leader", threeNodes(), base.ExitOK, base.ExitOK, []string{"Leader     yacron-a (this node)\n", "Quorum     yes, 3 of 3 nodes in agreement, 2 needed\n", "Conflicts  none\n"}},
+		{"follower", follower, base.ExitOK, base.ExitNo, []string{"Leader     yacron-a\n"}},
+		{"no quorum", headless, base.ExitNo, base.ExitNo, []string{"Leader     none\n", "Quorum     no, 1 of 3 nodes in agreement, 2 needed\n"}},
+		{"conflict", conflicting, base.ExitNo, base.ExitNo, []string{"Conflicts  two processes use the node name yacron-c: Leader jobs do not run\n"}},
+		{"troubled", troubled(), base.ExitNo, base.ExitNo, []string{"peers count 3, 5 nodes, this node counts 4; peers have different settings: electLeader False != True"}},
+		{"election off", quiet, base.ExitNo, base.ExitNo, []string{"none, leader election is off"}},
+		{"spread", spread(), base.ExitOK, base.ExitNo, []string{"none, jobs are spread over the nodes"}},
+		{"spread without quorum", split, base.ExitNo, base.ExitNo, []string{"none, jobs are spread over the nodes", "Quorum     no, "}},
+		{"spread with a conflict", spreadConflict, base.ExitNo, base.ExitNo, []string{"Leader jobs do not run"}},
+		{"lease in a full store", full, base.ExitNo, base.ExitNo, []string{"Leader     yacron-b\n"}},
+		{"lease", byLease(), base.ExitOK, base.ExitNo, []string{"Leader     yacron-b\n", "Quorum     the store is reachable\n"}},
+		{"lease without store", storeless, base.ExitNo, base.ExitNo, []string{"Leader     none\n", "Quorum     the store is unreachable\n"}},
+		{"alone", api.Cluster{}, base.ExitNo, base.ExitNo, []string{"This agent has no cluster"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			address := serveCluster(t, test.cluster)
@@ -51,11 +53,11 @@ func TestLeader(t *testing.T) {
 			run(t, nil, "leader", "-self", "-address", address).expect(t, test.self, nil, nil)
 			r := run(t, nil, "leader", "-format=json", "-address", address)
 			r.expect(t, test.code, []string{`"leader": `}, nil)
-			var got Leadership
+			var got nodes.Leadership
 			if err := json.Unmarshal([]byte(r.out), &got); err != nil {
 				t.Fatal(err)
 			}
-			want := Leadership{
+			want := nodes.Leadership{
 				Node: test.cluster.NodeName, Enabled: test.cluster.Enabled, ElectLeader: test.cluster.ElectLeader,
 				Distribution: test.cluster.Distribution, Quorate: test.cluster.Quorate,
 				ClusterSize: test.cluster.ClusterSize, Quorum: test.cluster.Quorum,
@@ -66,7 +68,7 @@ func TestLeader(t *testing.T) {
 			if got.Conflicts == nil || (len(got.Conflicts) > 0) != test.cluster.Conflict {
 				t.Errorf("conflicts are %v", got.Conflicts)
 			}
-			if wrong := test.code != ExitOK && test.cluster.ElectLeader || test.cluster.Conflict; (len(got.Advice) > 0) != wrong {
+			if wrong := test.code != base.ExitOK && test.cluster.ElectLeader || test.cluster.Conflict; (len(got.Advice) > 0) != wrong {
 				t.Errorf("the advice is %q", got.Advice)
 			}
 			got.Conflicts, got.Advice = nil, nil
@@ -80,5 +82,5 @@ func TestLeader(t *testing.T) {
 
 func TestLeaderOfBrokenCluster(t *testing.T) {
 	address := serveCluster(t, api.Cluster{Error: "certificate expired"})
-	run(t, nil, "leader", "-address", address).expect(t, ExitNo, nil, []string{"certificate expired"})
+	run(t, nil, "leader", "-address", address).expect(t, base.ExitNo, nil, []string{"certificate expired"})
 }

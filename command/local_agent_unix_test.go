@@ -15,11 +15,13 @@ import (
 
 	"github.com/yacron2/yacron2/agent/registry"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/status"
 )
 
 // machine has the places in which commands look for an agent.
 type machine struct {
-	Env
+	base.Env
 	t   *testing.T
 	dir string
 	env map[string]string
@@ -65,23 +67,23 @@ func (m *machine) register(agent registry.Agent) {
 // Agents of version 0.12 do not register.
 func TestCommandsFindUnregisteredAgents(t *testing.T) {
 	m := newMachine(t)
-	m.run("reload").expect(t, ExitFailed, nil, []string{"cannot reach an agent at " + nobody, m.Account.Socket})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"cannot reach an agent at " + nobody, m.Account.Socket})
 	assert.NotContains(t, m.run("reload", "-address", nobody).err, m.Account.Socket, "hints with -address")
 
 	own := m.serveName("account")
-	m.run("reload").expect(t, ExitFailed, nil, []string{"reached account"})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached account"})
 
 	packaged := m.serveName("packaged")
-	m.run("job", "list").expect(t, ExitFailed, nil, []string{"warning: 2 agents are running", "-address " + packaged, "reached account"})
-	m.run("reload").expect(t, ExitMisuse, nil, []string{"choose one with -address", "-address " + own, "-address " + packaged})
-	m.run("reload", "-address", own).expect(t, ExitFailed, nil, []string{"reached account"})
+	m.run("job", "list").expect(t, base.ExitFailed, nil, []string{"warning: 2 agents are running", "-address " + packaged, "reached account"})
+	m.run("reload").expect(t, base.ExitMisuse, nil, []string{"choose one with -address", "-address " + own, "-address " + packaged})
+	m.run("reload", "-address", own).expect(t, base.ExitFailed, nil, []string{"reached account"})
 
 	if os.Geteuid() == 0 {
 		require.NoError(t, os.Chown(m.Account.Socket, 1, 1))
-		m.run("reload").expect(t, ExitFailed, nil, []string{"reached packaged"})
+		m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached packaged"})
 	}
 	require.NoError(t, os.Remove(m.Account.Socket))
-	m.run("reload").expect(t, ExitFailed, nil, []string{"reached packaged"})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached packaged"})
 }
 
 func TestCommandsFindRegisteredAgents(t *testing.T) {
@@ -89,13 +91,13 @@ func TestCommandsFindRegisteredAgents(t *testing.T) {
 	first := m.serveName("first")
 	m.register(registry.Agent{IsPrivate: true, Addresses: []string{first}})
 	m.register(registry.Agent{IsStarting: true})
-	m.run("reload").expect(t, ExitFailed, nil, []string{"reached first"})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached first"})
 
 	second := m.serveName("second")
 	m.register(registry.Agent{IsPrivate: true, Addresses: []string{second}})
-	m.run("reload").expect(t, ExitMisuse, nil, []string{"2 agents are running", "-address " + first + " (process 7 with /jobs.yaml)", second})
-	m.env[EnvAddress] = second
-	m.run("reload").expect(t, ExitFailed, nil, []string{"reached second"})
+	m.run("reload").expect(t, base.ExitMisuse, nil, []string{"2 agents are running", "-address " + first + " (process 7 with /jobs.yaml)", second})
+	m.env[base.EnvAddress] = second
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached second"})
 }
 
 func TestAgentWithSeveralPathsCountsOnce(t *testing.T) {
@@ -103,14 +105,14 @@ func TestAgentWithSeveralPathsCountsOnce(t *testing.T) {
 	m.serveName("packaged")
 	require.NoError(t, os.Symlink(m.dir, m.path("link")))
 	m.register(registry.Agent{Addresses: []string{nobody, "unix://" + m.path("link/packaged")}})
-	m.run("reload").expect(t, ExitFailed, nil, []string{"reached packaged"})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"reached packaged"})
 }
 
 func TestUnreachableAgentHintsAtRegisteredListeners(t *testing.T) {
 	m := newMachine(t)
 	elsewhere := m.serveName("elsewhere")
 	m.register(registry.Agent{Addresses: []string{elsewhere}})
-	m.run("reload").expect(t, ExitFailed, nil, []string{"cannot reach an agent", "this agent is running: -address " + elsewhere})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"cannot reach an agent", "this agent is running: -address " + elsewhere})
 }
 
 func TestStatusNamesTheOtherAgents(t *testing.T) {
@@ -121,8 +123,8 @@ func TestStatusNamesTheOtherAgents(t *testing.T) {
 
 	m.register(registry.Agent{})
 	const note = "another agent is running, which this status does not cover: process 7 with /jobs.yaml, which has no API"
-	m.run("status").expect(t, ExitOK, []string{"All is well.", note}, nil)
-	var status Overall
+	m.run("status").expect(t, base.ExitOK, []string{"All is well.", note}, nil)
+	var status status.Overall
 	m.run("status", "-format=json").decode(t, &status)
 	assert.Equal(t, []string{note}, status.Notes, "notes")
 }
@@ -132,5 +134,5 @@ func TestCommandsDoNotTrustAnOccupiedRegistry(t *testing.T) {
 	m.serveName("packaged")
 	m.register(registry.Agent{IsPrivate: true, Addresses: []string{m.serveName("planted")}})
 	require.NoError(t, os.Chmod(string(m.Account.Registry), 0o777))
-	m.run("reload").expect(t, ExitFailed, nil, []string{"warning: cannot list the agents", string(m.Account.Registry), "reached packaged"})
+	m.run("reload").expect(t, base.ExitFailed, nil, []string{"warning: cannot list the agents", string(m.Account.Registry), "reached packaged"})
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestSearchOfLogs(t *testing.T) {
@@ -34,7 +36,7 @@ jobs:
 		"-grep deadlock -to 1h":      nil,
 	} {
 		r := logs(options)
-		r.requireCode(t, ExitOK)
+		r.requireCode(t, base.ExitOK)
 		var texts []string
 		for line := range strings.Lines(r.out) {
 			texts = append(texts, strings.TrimSpace(line[strings.LastIndex(line, "  "):]))
@@ -42,8 +44,8 @@ jobs:
 		assert.Equal(t, want, texts, "logs %s", options)
 	}
 	assert.Equal(t, "a.c\n", logs("web*").out, "output of the job with that name")
-	logs("-grep x -node b").expect(t, ExitOK, nil, []string{"warning: the result is incomplete: b was not searched"})
-	logs("").expect(t, ExitMisuse, nil, []string{"a job name is required"})
-	logs("db-a -grep x -f").expect(t, ExitMisuse, nil, []string{"-f and -run need one job"})
-	logs("-n 1001").expect(t, ExitMisuse, nil, []string{"must be 1 to 1000"})
+	logs("-grep x -node b").expect(t, base.ExitOK, nil, []string{"warning: the result is incomplete: b was not searched"})
+	logs("").expect(t, base.ExitMisuse, nil, []string{"a job name is required"})
+	logs("db-a -grep x -f").expect(t, base.ExitMisuse, nil, []string{"-f and -run need one job"})
+	logs("-n 1001").expect(t, base.ExitMisuse, nil, []string{"must be 1 to 1000"})
 }

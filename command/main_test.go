@@ -15,16 +15,15 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
-	"github.com/yacron2/yacron2/internal/jobset"
-	"github.com/yacron2/yacron2/test/lib/testutil"
-
 	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/version"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -67,8 +66,8 @@ func runWithClock(now func() time.Time, env map[string]string, args ...string) r
 }
 
 // testEnv returns the environment of a command that runs at noon and has no input.
-func testEnv(env map[string]string, stdout, stderr io.Writer) Env {
-	return Env{
+func testEnv(env map[string]string, stdout, stderr io.Writer) base.Env {
+	return base.Env{
 		Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr,
 		Getenv: func(name string) string { return env[name] },
 		Now:    func() time.Time { return noon },

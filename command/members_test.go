@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 const someID = "v1:2d27fbdf4e8ca207afbfa388ca9172fbcc6c70e534af2476b3b704f87debadcf"
@@ -75,10 +76,10 @@ func TestMembers(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			address := serveCluster(t, test.cluster)
 			r := run(t, nil, "members", "-address", address)
-			r.expect(t, ExitOK, []string{"HOST"}, nil)
+			r.expect(t, base.ExitOK, []string{"HOST"}, nil)
 			golden(t, "members/"+test.name+".txt", r.out)
 			r = run(t, nil, "members", "-format=json", "-address", address)
-			r.expect(t, ExitOK, []string{"{"}, nil)
+			r.expect(t, base.ExitOK, []string{"{"}, nil)
 			golden(t, "members/"+test.name+".json", r.out)
 			if !json.Valid([]byte(r.out)) {
 				t.Error("not JSON")
@@ -89,10 +90,10 @@ func TestMembers(t *testing.T) {
 
 func TestMembersWithoutCluster(t *testing.T) {
 	alone := serveCluster(t, api.Cluster{})
-	run(t, nil, "members", "-address", alone).expect(t, ExitOK, []string{"no cluster"}, nil)
-	run(t, nil, "members", "-format=json", "-address", alone).expect(t, ExitOK, []string{`"enabled": false`, `"members": []`}, nil)
+	run(t, nil, "members", "-address", alone).expect(t, base.ExitOK, []string{"no cluster"}, nil)
+	run(t, nil, "members", "-format=json", "-address", alone).expect(t, base.ExitOK, []string{`"enabled": false`, `"members": []`}, nil)
 
 	broken := serveCluster(t, api.Cluster{Error: "listen: address in use"})
-	run(t, nil, "members", "-address", broken).expect(t, ExitFailed, nil, []string{"error: this agent's cluster is not running: listen: address in use"})
-	run(t, nil, "members", "-format=json", "-address", broken).expect(t, ExitFailed, []string{`"error": "listen: address in use"`}, nil)
+	run(t, nil, "members", "-address", broken).expect(t, base.ExitFailed, nil, []string{"error: this agent's cluster is not running: listen: address in use"})
+	run(t, nil, "members", "-format=json", "-address", broken).expect(t, base.ExitFailed, []string{`"error": "listen: address in use"`}, nil)
 }

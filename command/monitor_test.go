@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func someLines() []api.AgentLine {
@@ -58,16 +59,16 @@ func lineServer(t *testing.T, n int) (address string, asked *[]string) {
 
 func TestMonitor(t *testing.T) {
 	address, asked := lineServer(t, 3)
-	env := map[string]string{EnvAddress: address}
+	env := map[string]string{base.EnvAddress: address}
 	r := run(t, env, "monitor", "-retry=0s")
-	r.expect(t, ExitFailed, []string{"[INFO]"}, []string{"error: cannot reach an agent at " + address + ": unexpected EOF"})
+	r.expect(t, base.ExitFailed, []string{"[INFO]"}, []string{"error: cannot reach an agent at " + address + ": unexpected EOF"})
 	golden(t, "monitor.txt", r.out)
 	if got := strings.Join(*asked, ", "); got != "/monitor?level=info " {
 		t.Errorf("asked %s", got)
 	}
 
 	address, asked = lineServer(t, 3)
-	r = run(t, map[string]string{EnvAddress: address}, "monitor", "-log-level=debug", "-last=7", "-format=json", "-retry=0s")
+	r = run(t, map[string]string{base.EnvAddress: address}, "monitor", "-log-level=debug", "-last=7", "-format=json", "-retry=0s")
 	if got := strings.Join(*asked, ", "); got != "/monitor?last=7&level=debug " {
 		t.Errorf("asked %s", got)
 	}
@@ -92,8 +93,8 @@ func TestMonitor(t *testing.T) {
 // The command reconnects and resumes until the agent rejects the request.
 func TestMonitorReconnects(t *testing.T) {
 	address, asked := lineServer(t, 1)
-	r := run(t, map[string]string{EnvAddress: address}, "monitor", "-retry=20ms", "-last=2")
-	r.expect(t, ExitFailed, []string{"agent: started: node=a", "3 lines are missing here"},
+	r := run(t, map[string]string{base.EnvAddress: address}, "monitor", "-retry=20ms", "-last=2")
+	r.expect(t, base.ExitFailed, []string{"agent: started: node=a", "3 lines are missing here"},
 		[]string{"hint: lost the connection to " + address + ": retrying for 20ms", "error: request failed: this token may only read"})
 	if got := strings.Join(*asked, ", "); got != "/monitor?last=2&level=info , /monitor?level=info x-1, /monitor?level=info x-2, /monitor?level=info x-3" {
 		t.Errorf("asked %s", got)
@@ -107,8 +108,8 @@ func TestMonitorReconnectsThroughAProxy(t *testing.T) {
 		w.WriteHeader([]int{http.StatusOK, http.StatusBadGateway, http.StatusForbidden}[requests.Add(1)-1])
 	}))
 	defer server.Close()
-	r := run(t, map[string]string{EnvAddress: server.URL}, "monitor", "-retry=1h")
-	if r.expect(t, ExitFailed, nil, []string{"lost the connection"}); requests.Load() != 3 {
+	r := run(t, map[string]string{base.EnvAddress: server.URL}, "monitor", "-retry=1h")
+	if r.expect(t, base.ExitFailed, nil, []string{"lost the connection"}); requests.Load() != 3 {
 		t.Errorf("%d requests", requests.Load())
 	}
 }
@@ -128,8 +129,8 @@ func TestMonitorGivesUp(t *testing.T) {
 		<-closing
 		server.Close()
 	}()
-	r := run(t, map[string]string{EnvAddress: server.URL}, "monitor", "-retry=50ms")
-	r.expect(t, ExitFailed, nil, []string{"lost the connection", "error: cannot reach an agent at " + server.URL, "hint: is it running?"})
+	r := run(t, map[string]string{base.EnvAddress: server.URL}, "monitor", "-retry=50ms")
+	r.expect(t, base.ExitFailed, nil, []string{"lost the connection", "error: cannot reach an agent at " + server.URL, "hint: is it running?"})
 	<-closed
 }
 
@@ -145,8 +146,8 @@ func TestMonitorMisuse(t *testing.T) {
 		{[]string{"-format=xml"}, "must be table or json"},
 		{[]string{"now"}, `unexpected argument "now"`},
 	} {
-		run(t, nil, append([]string{"monitor"}, tt.args...)...).expect(t, ExitMisuse, nil, []string{tt.text})
+		run(t, nil, append([]string{"monitor"}, tt.args...)...).expect(t, base.ExitMisuse, nil, []string{tt.text})
 	}
 	address := nobody
-	run(t, nil, "monitor", "-address="+address).expect(t, ExitFailed, nil, []string{"cannot reach an agent at " + address, "is it running? set -address"})
+	run(t, nil, "monitor", "-address="+address).expect(t, base.ExitFailed, nil, []string{"cannot reach an agent at " + address, "is it running? set -address"})
 }

@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/json"
-	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,10 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/deploy"
 )
 
 const zonedJobs = `jobs:
@@ -38,7 +36,7 @@ const zonedJobs = `jobs:
 func TestNext(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	r := run(t, nil, "next", dir, "-job=nightly", "-from=2026-03-28", "-n=3")
-	r.expect(t, ExitOK, []string{
+	r.expect(t, base.ExitOK, []string{
 		"2026-03-28 01:30:00Z  Sat 2026-03-28 02:30:00 +01:00  Europe/Berlin  nightly",
 		"2026-03-29 01:00:00Z  Sun 2026-03-29 03:00:00 +02:00  Europe/Berlin  nightly",
 		"2026-03-30 00:30:00Z  Mon 2026-03-30 02:30:00 +02:00  Europe/Berlin  nightly",
@@ -54,8 +52,8 @@ func TestNext(t *testing.T) {
 	}
 
 	r = run(t, nil, "next", "-config-file", filepath.Join(dir, "jobs.yaml"), "-format=json", "-n=4", "-from=2026-02-28T23:30:00Z")
-	r.expect(t, ExitOK, []string{"["}, nil)
-	var list []Firing
+	r.expect(t, base.ExitOK, []string{"["}, nil)
+	var list []deploy.Firing
 	r.decode(t, &list)
 	var got []string
 	for _, f := range list {
@@ -81,8 +79,8 @@ func TestNextOfMany(t *testing.T) {
 	}
 	dir := configDir(t, map[string]string{"jobs.yaml": b.String()})
 	r := run(t, nil, "next", dir, "-n=3", "-format=json")
-	r.expect(t, ExitOK, []string{"["}, nil)
-	var list []Firing
+	r.expect(t, base.ExitOK, []string{"["}, nil)
+	var list []deploy.Firing
 	if err := json.Unmarshal([]byte(r.out), &list); err != nil || len(list) != 3 {
 		t.Fatalf("%d firings (%v)", len(list), err)
 	}
@@ -95,8 +93,8 @@ func TestNextOfMany(t *testing.T) {
 
 func TestNextWithoutFirings(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
-	run(t, nil, "next", dir, "-job=boot").expect(t, ExitOK, []string{"No upcoming firings.\n"}, nil)
-	run(t, nil, "next", dir, "-job=off", "-n=1").expect(t, ExitOK, []string{"2026-03-02 00:00:00Z"}, nil)
+	run(t, nil, "next", dir, "-job=boot").expect(t, base.ExitOK, []string{"No upcoming firings.\n"}, nil)
+	run(t, nil, "next", dir, "-job=off", "-n=1").expect(t, base.ExitOK, []string{"2026-03-02 00:00:00Z"}, nil)
 	if r := run(t, nil, "next", dir, "-job=boot", "-format=json"); r.out != "[]\n" {
 		t.Errorf("nothing is %q", r.out)
 	}
@@ -104,27 +102,27 @@ func TestNextWithoutFirings(t *testing.T) {
 
 func TestNextMisuse(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
-	run(t, nil, "next", dir, "-n=0").expect(t, ExitMisuse, nil, []string{"-n=0: must be 1 to 10000"})
-	run(t, nil, "next", dir, "-from=soon").expect(t, ExitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
-	run(t, nil, "next", dir, "-job=hourl").expect(t, ExitFailed, nil, []string{`no job "hourl", did you mean "hourly"?`})
-	run(t, nil, "next").expect(t, ExitFailed, nil, []string{"no configuration found"})
+	run(t, nil, "next", dir, "-n=0").expect(t, base.ExitMisuse, nil, []string{"-n=0: must be 1 to 10000"})
+	run(t, nil, "next", dir, "-from=soon").expect(t, base.ExitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
+	run(t, nil, "next", dir, "-job=hourl").expect(t, base.ExitFailed, nil, []string{`no job "hourl", did you mean "hourly"?`})
+	run(t, nil, "next").expect(t, base.ExitFailed, nil, []string{"no configuration found"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
-	run(t, nil, "next", bad).expect(t, ExitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
+	run(t, nil, "next", bad).expect(t, base.ExitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
 }
 
 // A schedule is tried without a configuration, or beside one.
 func TestNextPreviewsSchedule(t *testing.T) {
 	r := run(t, nil, "next", "-schedule", "30 2 * * *", "-timezone=Europe/Berlin", "-from=2026-03-28", "-n=2")
-	r.expect(t, ExitOK, []string{
+	r.expect(t, base.ExitOK, []string{
 		"2026-03-28 01:30:00Z  Sat 2026-03-28 02:30:00 +01:00  Europe/Berlin",
 		"2026-03-29 01:00:00Z  Sun 2026-03-29 03:00:00 +02:00  Europe/Berlin  02:30 does not exist",
 	}, []string{"warning: when the clock changes on 2026-03-29: 02:30 does not exist", "warning: when the clock changes on 2026-10-25: 02:30 occurs twice"})
 
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	r = run(t, nil, "next", dir, "-schedule=0 * * * *", "-n=1")
-	r.expect(t, ExitOK, []string{"2026-03-01 13:00:00Z", "Jobs with the same schedule: hourly.\n"}, nil)
+	r.expect(t, base.ExitOK, []string{"2026-03-01 13:00:00Z", "Jobs with the same schedule: hourly.\n"}, nil)
 	r = run(t, nil, "next", "-schedule=0 0 13 * 5", "-n=1", "-day-match=or", "-format=json", "-from=2026-01-01")
-	r.requireCode(t, ExitOK)
+	r.requireCode(t, base.ExitOK)
 	var preview api.SchedulePreview
 	r.decode(t, &preview)
 	require.Len(t, preview.Firings, 1, "firings")
@@ -132,46 +130,25 @@ func TestNextPreviewsSchedule(t *testing.T) {
 	assert.Equal(t, api.NullString("UTC"), preview.Timezone, "time zone")
 	assert.Equal(t, "0 0 0 13 * 5 * either-day", preview.Canonical, "canonical schedule")
 
-	run(t, nil, "next", "-schedule=@reboot").expect(t, ExitOK, []string{"No upcoming firings.\n"}, nil)
-	run(t, nil, "next", "-schedule=0 0 13 * 5").expect(t, ExitOK, []string{"2026-03-13 00:00:00Z"}, []string{"warning: day of month and day of week are both restricted"})
+	run(t, nil, "next", "-schedule=@reboot").expect(t, base.ExitOK, []string{"No upcoming firings.\n"}, nil)
+	run(t, nil, "next", "-schedule=0 0 13 * 5").expect(t, base.ExitOK, []string{"2026-03-13 00:00:00Z"}, []string{"warning: day of month and day of week are both restricted"})
 }
 
 func TestNextRejectsInvalidSchedule(t *testing.T) {
-	run(t, nil, "next", "-schedule=0 61 * * *").expect(t, ExitFailed, nil, []string{
+	run(t, nil, "next", "-schedule=0 61 * * *").expect(t, base.ExitFailed, nil, []string{
 		`schedule:1:3: error: the schedule "0 61 * * *" cannot be read: hour "61": out of range`, "1 | 0 61 * * *", "  |   ^",
 	})
-	run(t, nil, "next", "-schedule=@daily", "-timezone=Europe/Berln").expect(t, ExitFailed, nil, []string{`unknown time zone "Europe/Berln"`, "hint: did you mean Europe/Berlin?"})
-	run(t, nil, "next", "-schedule=@daily", "-schedule=@hourly").expect(t, ExitMisuse, nil, []string{"-schedule may be given only once"})
-	run(t, nil, "next", "-timezone=Asia/Tokyo").expect(t, ExitMisuse, nil, []string{"require -schedule"})
-	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, ExitMisuse, nil, []string{"-job and -schedule are mutually exclusive"})
+	run(t, nil, "next", "-schedule=@daily", "-timezone=Europe/Berln").expect(t, base.ExitFailed, nil, []string{`unknown time zone "Europe/Berln"`, "hint: did you mean Europe/Berlin?"})
+	run(t, nil, "next", "-schedule=@daily", "-schedule=@hourly").expect(t, base.ExitMisuse, nil, []string{"-schedule may be given only once"})
+	run(t, nil, "next", "-timezone=Asia/Tokyo").expect(t, base.ExitMisuse, nil, []string{"require -schedule"})
+	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, base.ExitMisuse, nil, []string{"-job and -schedule are mutually exclusive"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
-	run(t, nil, "next", bad, "-schedule=@daily").expect(t, ExitFailed, nil, []string{"error: the configuration is not valid: "})
-}
-
-// hourlyJobs returns n jobs, spread over the minutes of an hour.
-func hourlyJobs(n int) (jobs []*jobspec.Job) {
-	for i := range n {
-		j, _ := config.Try([]config.Given{{Key: "schedule", Text: fmt.Sprint(59-i%60, " * * * *")}}, nil)
-		j.Name, j.Enabled = fmt.Sprint(i), true
-		jobs = append(jobs, j)
-	}
-	return jobs
-}
-
-func TestNextMergesManyJobs(t *testing.T) {
-	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
-	var got []string
-	for _, f := range (firingWindow{from: timetext.Bound{Time: from}, limit: 5}).firings(hourlyJobs(180)) {
-		got = append(got, f.At.Format("15:04=")+f.Job)
-	}
-	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
+	run(t, nil, "next", bad, "-schedule=@daily").expect(t, base.ExitFailed, nil, []string{"error: the configuration is not valid: "})
 }
 
 func TestNextTriesH(t *testing.T) {
-	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, ExitOK, []string{"2026-03-02 03:27:00Z"}, nil)
-	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, ExitFailed, nil, []string{"H is computed from the name of the job"})
+	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, base.ExitOK, []string{"2026-03-02 03:27:00Z"}, nil)
+	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, base.ExitFailed, nil, []string{"H is computed from the name of the job"})
 }
 
 func TestNextListsAPeriod(t *testing.T) {
@@ -188,7 +165,7 @@ jobs:
 		"-from=2026-03-02T01:00:00Z -to=2026-03-01":           1,
 		"-from=2026-03-02T01:10:00Z -to=2026-03-02T01:20:00Z": 0,
 	} {
-		var firings []Firing
+		var firings []deploy.Firing
 		run(t, nil, append([]string{"next", dir, "-format=json"}, strings.Fields(options)...)...).decode(t, &firings)
 		assert.Len(t, firings, want, "firings with %s", options)
 	}
@@ -196,7 +173,7 @@ jobs:
 	run(t, nil, "next", "-schedule=@hourly", "-to=2026-03-02", "-format=json").decode(t, &preview)
 	assert.Len(t, preview.Firings, 11+24, "firings of a schedule")
 
-	run(t, nil, "next", dir, "-to=2030-01-01").expect(t, ExitMisuse, nil, []string{"more than 10000 firings"})
-	run(t, nil, "next", "-schedule=@hourly", "-to=9999-01-01").expect(t, ExitMisuse, nil, []string{"more than 10000 firings"})
-	run(t, nil, "next", dir, "-to=2026-02-01").expect(t, ExitMisuse, nil, []string{"-to is before the start"})
+	run(t, nil, "next", dir, "-to=2030-01-01").expect(t, base.ExitMisuse, nil, []string{"more than 10000 firings"})
+	run(t, nil, "next", "-schedule=@hourly", "-to=9999-01-01").expect(t, base.ExitMisuse, nil, []string{"more than 10000 firings"})
+	run(t, nil, "next", dir, "-to=2026-02-01").expect(t, base.ExitMisuse, nil, []string{"-to is before the start"})
 }

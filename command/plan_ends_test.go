@@ -9,19 +9,22 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/deploy"
 )
 
 const warmJob = "jobs:\n- {name: warm, command: exit 1, schedule: '0 3 1 1 * 2098'}\n"
 
 func TestPlanListsWhatEnds(t *testing.T) {
 	env := runningAgent(t, warmJob)
-	run(t, env, "job", "run", "-wait", "warm").requireCode(t, ExitFailed)
-	run(t, env, "job", "pause", "-note", "cold cache", "warm").requireCode(t, ExitOK)
-	run(t, env, "silence", "warm").requireCode(t, ExitOK)
+	run(t, env, "job", "run", "-wait", "warm").requireCode(t, base.ExitFailed)
+	run(t, env, "job", "pause", "-note", "cold cache", "warm").requireCode(t, base.ExitOK)
+	run(t, env, "silence", "warm").requireCode(t, base.ExitOK)
 
 	renamed := jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))
-	run(t, env, "plan", renamed).expect(t, ExitOK, []string{"    ENDS its pause ", ": cold cache\n    ENDS its silence (warm) until ", "    ENDS its problem (failing)\n"}, nil)
-	var p Plan
+	run(t, env, "plan", renamed).expect(t, base.ExitOK, []string{"    ENDS its pause ", ": cold cache\n    ENDS its silence (warm) until ", "    ENDS its problem (failing)\n"}, nil)
+	var p deploy.Plan
 	run(t, env, "plan", "-format=json", renamed).decode(t, &p)
 	require.NotEmpty(t, p.Jobs, "changes")
 	assert.Equal(t, "warm", p.Jobs[0].Name, "job of the first change")
@@ -33,8 +36,8 @@ func TestPlanListsWhatEnds(t *testing.T) {
 
 func TestPlanListsPatternsThatNoLongerMatch(t *testing.T) {
 	env := runningAgent(t, warmJob)
-	run(t, env, "job", "pause", "-match", "warm*").requireCode(t, ExitOK)
-	run(t, env, "silence", "warm*").requireCode(t, ExitOK)
+	run(t, env, "job", "pause", "-match", "warm*").requireCode(t, base.ExitOK)
+	run(t, env, "silence", "warm*").requireCode(t, base.ExitOK)
 	planFor := func(name string) string {
 		return run(t, env, "plan", jobsDir(t, strings.Replace(warmJob, "warm", name, 1))).out
 	}
@@ -50,7 +53,7 @@ func TestPlanFollowsCrontabEntries(t *testing.T) {
 	}
 	const first, second = "0 3 1 1 * first\n", "0 4 1 1 * second\n"
 	env := agentIn(t, withCrontab(jobsDir(t, apiWithTokens), first+second))
-	run(t, env, "job", "pause", "app.crontab:1").requireCode(t, ExitOK)
+	run(t, env, "job", "pause", "app.crontab:1").requireCode(t, base.ExitOK)
 	planFor := func(text string) string { return run(t, env, "plan", withCrontab(t.TempDir(), text)).out }
 	assert.NotContains(t, planFor("\n\n"+first+second), "ENDS", "the plan for an entry that moves to a different line")
 	assert.Contains(t, planFor(second), "unless an edited line succeeds this crontab entry", "the plan without the paused entry")
@@ -59,21 +62,21 @@ func TestPlanFollowsCrontabEntries(t *testing.T) {
 func TestPlanListsWhatRenamedFromKeeps(t *testing.T) {
 	dir := jobsDir(t, warmJob+apiWithTokens)
 	env := agentIn(t, dir)
-	run(t, env, "job", "pause", "warm").requireCode(t, ExitOK)
-	run(t, env, "silence", "warm").requireCode(t, ExitOK)
+	run(t, env, "job", "pause", "warm").requireCode(t, base.ExitOK)
+	run(t, env, "silence", "warm").requireCode(t, base.ExitOK)
 
 	withKey := strings.Replace(warmJob, "warm", "web-warm, renamedFrom: warm", 1)
 	r := run(t, env, "plan", jobsDir(t, withKey))
-	r.expect(t, ExitOK, []string{"- warm\n", "is renamed to web-warm", "KEEPS its runs", "KEEPS its pause ", "KEEPS its silence (warm)"}, nil)
+	r.expect(t, base.ExitOK, []string{"- warm\n", "is renamed to web-warm", "KEEPS its runs", "KEEPS its pause ", "KEEPS its silence (warm)"}, nil)
 	assert.NotContains(t, r.out, "ENDS", "the plan with the key")
 	assert.NotContains(t, r.out, "If this job replaces", "the plan with the key")
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(withKey+apiWithTokens), 0o600))
-	run(t, env, "reload").requireCode(t, ExitOK)
-	run(t, env, "plan", jobsDir(t, withKey)).expect(t, ExitOK, []string{"No changes"}, nil)
+	run(t, env, "reload").requireCode(t, base.ExitOK)
+	run(t, env, "plan", jobsDir(t, withKey)).expect(t, base.ExitOK, []string{"No changes"}, nil)
 	withoutKey := jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))
 	r = run(t, env, "plan", withoutKey)
-	r.expect(t, ExitOK, []string{"renamedFrom: warm -> (not set)"}, nil)
+	r.expect(t, base.ExitOK, []string{"renamedFrom: warm -> (not set)"}, nil)
 	assert.NotContains(t, r.out, "ENDS", "the plan that removes the key")
 }
 
@@ -82,7 +85,7 @@ func TestPlanListsThePauseThatANewLabelEnds(t *testing.T) {
 		return strings.Replace(warmJob, "warm", "warm, labels: {"+labels+"}", 1)
 	}
 	env := agentIn(t, jobsDir(t, labelled("team: billing")+apiWithTokens))
-	run(t, env, "pause", "-label", "team=billing").requireCode(t, ExitOK)
+	run(t, env, "pause", "-label", "team=billing").requireCode(t, base.ExitOK)
 
 	assert.Contains(t, run(t, env, "plan", jobsDir(t, labelled("team: payments"))).out, "ENDS its pause", "the plan that changes the label")
 	assert.NotContains(t, run(t, env, "plan", jobsDir(t, labelled("team: billing, urgency: page"))).out, "ENDS", "the plan that adds a label")
@@ -106,8 +109,8 @@ func TestPlanSuggestsRenamedFrom(t *testing.T) {
 func TestPlanListsPlannedPausesThatEnd(t *testing.T) {
 	env := runningAgent(t, warmJob)
 	tomorrow := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
-	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "warm").requireCode(t, ExitOK)
-	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "-all").requireCode(t, ExitOK)
+	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "warm").requireCode(t, base.ExitOK)
+	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "-all").requireCode(t, base.ExitOK)
 	out := run(t, env, "plan", jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))).out
 	assert.Equal(t, 1, strings.Count(out, "ENDS its planned pause from "), "planned pauses that end in:\n%s", out)
 }

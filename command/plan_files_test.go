@@ -8,24 +8,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-)
 
-func TestFileDifference(t *testing.T) {
-	long := strings.Repeat("same\n", 3*maxComparedFileLines)
-	for name, c := range map[string]struct {
-		before, after string
-		want          []string
-	}{
-		"one line":             {"a\n", "b\n", []string{"- a", "+ b"}},
-		"deep in a long file":  {long + "a\n" + long, long + "b\n" + long, []string{"@ line 14999", "  same", "  same", "- a", "+ b", "  same", "  same"}},
-		"a repeated line":      {"a\n", "a\na\n", []string{"  a", "+ a"}},
-		"changes far apart":    {"a\n" + long + "a\n", "b\n" + long + "b\n", nil},
-		"only a password":      {"curl https://u:old@h\n", "curl https://u:new@h\n", nil},
-		"only the final break": {"a\n", "a", nil},
-	} {
-		assert.Equal(t, c.want, fileDifference([]byte(c.before), []byte(c.after)), name)
-	}
-}
+	"github.com/yacron2/yacron2/command/base"
+)
 
 func TestPlanHidesTheLinesOfSecretFiles(t *testing.T) {
 	key := func(data string) string { return "-----BEGIN " + "PRIVATE KEY-----\n" + strings.Repeat(data, 8) + "\n" }
@@ -40,7 +25,7 @@ func TestPlanHidesTheLinesOfSecretFiles(t *testing.T) {
 	next := directory(map[string]string{"prod.env": "A=hidden03", "was-key": "", "is-key": key("hidden04"), "query.sql": "select 2"})
 	for _, format := range []string{"-format=table", "-format=json"} {
 		got := run(t, env, "plan", "-token=admin", format, next)
-		got.expect(t, ExitOK, []string{"files.prod.env", "files.was-key", "files.is-key", "+ select 2"}, nil)
+		got.expect(t, base.ExitOK, []string{"files.prod.env", "files.was-key", "files.is-key", "+ select 2"}, nil)
 		assert.NotContains(t, got.out, "hidden", "plan with %s", format)
 	}
 }

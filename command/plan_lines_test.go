@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestPlanShowsChangedLines(t *testing.T) {
@@ -40,18 +42,9 @@ func TestPlanShowsChangedLines(t *testing.T) {
 		assert.Equal(t, want, run(t, env, "plan", jobsDir(t, test.jobs)).out, "plan after a change of %s", name)
 	}
 	added := jobsDir(t, `jobs: [{name: new, schedule: manual, command: [sh, -c, "a\nprintf 'b\\n'"]}]`)
-	run(t, env, "plan", added).expect(t, ExitOK, []string{`+ new
+	run(t, env, "plan", added).expect(t, base.ExitOK, []string{`+ new
     command:
       + [sh, -c, "a\n
       + printf 'b\\n'"]
 `}, nil)
-}
-
-func TestPlanShowsVeryLongValuesInFull(t *testing.T) {
-	before := strings.Repeat("same\n", maxComparedLines) + "old"
-	after := strings.Repeat("same\n", maxComparedLines) + "new"
-	var out strings.Builder
-	printLineDifference(Env{Stdout: &out}, keyChange{Key: "command", Before: &before, After: &after})
-	assert.Equal(t, maxComparedLines, strings.Count(out.String(), "- same"), "lines of the old value")
-	assert.Equal(t, maxComparedLines, strings.Count(out.String(), "+ same"), "lines of the new value")
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent"
-	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/deploy"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -59,7 +59,7 @@ func agentIn(t *testing.T, configDir string) map[string]string {
 	if err := a.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return map[string]string{EnvAddress: a.Addresses()[0], EnvToken: "operate"}
+	return map[string]string{base.EnvAddress: a.Addresses()[0], base.EnvToken: "operate"}
 }
 
 const plannedJobs = `
@@ -70,7 +70,7 @@ jobs:
 
 func TestPlan(t *testing.T) {
 	env := runningAgent(t, plannedJobs)
-	run(t, env, "plan", "-detailed-exitcode", jobsDir(t, plannedJobs)).expect(t, ExitOK, []string{"No changes"}, nil)
+	run(t, env, "plan", "-detailed-exitcode", jobsDir(t, plannedJobs)).expect(t, base.ExitOK, []string{"No changes"}, nil)
 
 	next := jobsDir(t, `
 jobs:
@@ -94,19 +94,19 @@ jobs:
 
 Plan: 1 to add, 1 to change, 1 to remove.
 `
-	run(t, env, "plan", next).expect(t, ExitOK, []string{want}, nil)
+	run(t, env, "plan", next).expect(t, base.ExitOK, []string{want}, nil)
 	r := run(t, env, "plan", next, "-format=json", "-detailed-exitcode")
-	r.requireCode(t, ExitNo)
+	r.requireCode(t, base.ExitNo)
 	assert.NotContains(t, r.out, "hunter", "the plan should not reveal the password")
-	var p Plan
+	var p deploy.Plan
 	r.decode(t, &p)
 	require.Len(t, p.Jobs, 3, "jobs in the plan")
 	assert.Equal(t, "remove", p.Jobs[2].Action, "action for the last job")
 
 	// A token that may only read gets nothing with which it could test guesses.
 	secret := jobsDir(t, strings.Replace(plannedJobs, "hunter2", "hunter3", 1))
-	run(t, env, "plan", "-detailed-exitcode", secret).expect(t, ExitNo, []string{"environment.PASSWORD: *** (changed)"}, nil)
-	run(t, env, "plan", "-token=read", secret).expect(t, ExitOK, []string{"No changes"}, []string{"1 value of variables and secrets could not be compared"})
+	run(t, env, "plan", "-detailed-exitcode", secret).expect(t, base.ExitNo, []string{"environment.PASSWORD: *** (changed)"}, nil)
+	run(t, env, "plan", "-token=read", secret).expect(t, base.ExitOK, []string{"No changes"}, []string{"1 value of variables and secrets could not be compared"})
 }
 
 func TestPlanWarnsOfScheduleInThePast(t *testing.T) {
@@ -124,7 +124,7 @@ func TestPlanWarnsOfScheduleInThePast(t *testing.T) {
 		strings.Replace(done, "command: x", "command: x, timezone: Asia/Tokyo", 1):  "the time zone Asia/Tokyo",
 	} {
 		r := run(t, env, "plan", jobsDir(t, text))
-		r.requireCode(t, ExitOK)
+		r.requireCode(t, base.ExitOK)
 		if want == "" {
 			assert.Empty(t, r.err, "warnings about %s", text)
 		} else {
@@ -140,14 +140,14 @@ func TestPlanFails(t *testing.T) {
 		code int
 		err  string
 	}{
-		{nil, ExitMisuse, "a directory is required"},
-		{[]string{"-nope", dir}, ExitMisuse, "unknown option"},
-		{[]string{"-detailed-exitcode"}, ExitFailed, "a directory is required"},
-		{[]string{"-nope", "-detailed-exitcode", dir}, ExitFailed, "unknown option"},
-		{[]string{"-detailed-exit-code", dir}, ExitFailed, "did you mean -detailed-exitcode"},
-		{[]string{"-detailed-exitcode", jobsDir(t, "jobs: [{name: a, comand: x}]")}, ExitFailed, "jobs.yaml:1:18"},
-		{[]string{filepath.Join(dir, "absent")}, ExitFailed, "cannot read"},
-		{[]string{"-address", nobody, dir}, ExitFailed, "is it running?"},
+		{nil, base.ExitMisuse, "a directory is required"},
+		{[]string{"-nope", dir}, base.ExitMisuse, "unknown option"},
+		{[]string{"-detailed-exitcode"}, base.ExitFailed, "a directory is required"},
+		{[]string{"-nope", "-detailed-exitcode", dir}, base.ExitFailed, "unknown option"},
+		{[]string{"-detailed-exit-code", dir}, base.ExitFailed, "did you mean -detailed-exitcode"},
+		{[]string{"-detailed-exitcode", jobsDir(t, "jobs: [{name: a, comand: x}]")}, base.ExitFailed, "jobs.yaml:1:18"},
+		{[]string{filepath.Join(dir, "absent")}, base.ExitFailed, "cannot read"},
+		{[]string{"-address", nobody, dir}, base.ExitFailed, "is it running?"},
 	} {
 		run(t, env, append([]string{"plan"}, test.args...)...).expect(t, test.code, nil, []string{test.err})
 	}
@@ -160,43 +160,23 @@ jobs:
   - {name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}
   - {name: gate, approval: true, after: [build]}
 `)
-	run(t, env, "chain", "run", "build").requireCode(t, ExitOK)
+	run(t, env, "chain", "run", "build").requireCode(t, base.ExitOK)
 	empty := jobsDir(t, "jobs: []")
 	testutil.Await(t, "a retry and a round in the plan", func() bool {
 		out := run(t, env, "plan", empty).out
 		return strings.Contains(out, "DROPS 1 pending retry attempt\n") && strings.Contains(out, "- gate\n    DROPS its work in 1 open round\n")
 	})
 	// A step that is removed from a chain stays in its open rounds.
-	run(t, env, "plan", jobsDir(t, `jobs: [{name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}]`)).expect(t, ExitOK, []string{"- flaky\n    ENDS its problem (failing)\n\n- gate\n\n"}, nil)
-}
-
-func TestPlanShowsDroppedBacklog(t *testing.T) {
-	define := func(keys string) []config.Definition {
-		jobs, diags := config.Define(config.Sources{Dirs: []string{jobsDir(t, "jobs: [{name: a, command: x, "+keys+"}]")}})
-		require.Empty(t, diags.Errors(), "errors in %s", keys)
-		return jobs
-	}
-	before := describe.Definition(define("schedule: '@daily', onMissed: run-all")[0], noon, "", true)
-	before.Backlog = 5
-	for keys, want := range map[string]int64{
-		"schedule: '@hourly', onMissed: run-all":                0,
-		"schedule: '@daily', onMissed: run-once":                4,
-		"schedule: '@daily'":                                    5,
-		"schedule: '@daily', onMissed: run-all, enabled: false": 5,
-	} {
-		if got := compareJobs(&api.Definitions{Now: api.At(noon), Jobs: []api.Definition{before}}, define(keys)).Jobs[0].Dropped.Backlog; got != want {
-			t.Errorf("%s: drops %d firings, want %d", keys, got, want)
-		}
-	}
+	run(t, env, "plan", jobsDir(t, `jobs: [{name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}]`)).expect(t, base.ExitOK, []string{"- flaky\n    ENDS its problem (failing)\n\n- gate\n\n"}, nil)
 }
 
 func TestMembersNamesDifferingJobs(t *testing.T) {
 	c := threeNodes()
 	c.Peers[1].Status, c.Peers[1].JobSetID = api.PeerDrifted, "v1:00ff"
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": c, "/cluster/differences": []api.Differences{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/cluster": c, "/cluster/differences": []api.Differences{
 		{Node: "yacron-c", Missing: []string{"new"}, Extra: []string{"old"}, Changed: []api.ChangedJob{{Job: "backup", Keys: []string{"command", "schedule"}}}},
 	}})}
-	run(t, env, "members").expect(t, ExitOK, []string{
+	run(t, env, "members").expect(t, base.ExitOK, []string{
 		"yacron-c  new     missing on that node\nyacron-c  old     only on that node\nyacron-c  backup  differs in command, schedule\n"}, nil)
-	run(t, env, "members", "-format=json").expect(t, ExitOK, []string{`"differences": [`}, nil)
+	run(t, env, "members", "-format=json").expect(t, base.ExitOK, []string{`"differences": [`}, nil)
 }

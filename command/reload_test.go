@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // serveReload answers a reload with a status.
@@ -23,19 +24,19 @@ func serveReload(t *testing.T, code int, status api.ConfigStatus) map[string]str
 		_, _ = w.Write(data)
 	}))
 	t.Cleanup(server.Close)
-	return map[string]string{EnvAddress: server.URL}
+	return map[string]string{base.EnvAddress: server.URL}
 }
 
 func TestReload(t *testing.T) {
 	good := api.ConfigStatus{State: api.ConfigLoaded, Jobs: 2, JobSetID: someID}
 	env := serveReload(t, http.StatusOK, good)
-	run(t, env, "reload").expect(t, ExitOK, []string{"Reloaded: 2 jobs, job set " + someID + "\n"}, nil)
-	run(t, env, "reload", "-format=json").expect(t, ExitOK, []string{`"state": "loaded"`, `"errors": []`}, nil)
+	run(t, env, "reload").expect(t, base.ExitOK, []string{"Reloaded: 2 jobs, job set " + someID + "\n"}, nil)
+	run(t, env, "reload", "-format=json").expect(t, base.ExitOK, []string{`"state": "loaded"`, `"errors": []`}, nil)
 
 	odd := good
 	odd.Warnings = []api.Problem{{Message: "the cluster has an even size", File: "a.yaml", Line: 7}}
 	run(t, serveReload(t, http.StatusOK, odd), "reload").
-		expect(t, ExitOK, []string{"Reloaded: "}, []string{"a.yaml:7: warning: the cluster has an even size\n"})
+		expect(t, base.ExitOK, []string{"Reloaded: "}, []string{"a.yaml:7: warning: the cluster has an even size\n"})
 
 	bad := good
 	bad.State = api.ConfigFailed
@@ -46,7 +47,7 @@ func TestReload(t *testing.T) {
 	}
 	env = serveReload(t, http.StatusUnprocessableEntity, bad)
 	r := run(t, env, "reload")
-	r.expect(t, ExitFailed, nil, []string{"error"})
+	r.expect(t, base.ExitFailed, nil, []string{"error"})
 	want := `a.yaml:3:5: error: job "backup": unknown key "comand"
   3 |     comand: echo
   hint: did you mean command?
@@ -57,9 +58,9 @@ error: reload failed, the old configuration stays in effect: 3 errors
 	if r.err != want {
 		t.Errorf("got\n%s\nwant\n%s", r.err, want)
 	}
-	run(t, env, "reload", "-format=json").expect(t, ExitFailed, []string{`"state": "failed"`}, nil)
+	run(t, env, "reload", "-format=json").expect(t, base.ExitFailed, []string{`"state": "failed"`}, nil)
 
 	bad.SettingsLoaded = true
 	run(t, serveReload(t, http.StatusUnprocessableEntity, bad), "reload").
-		expect(t, ExitFailed, nil, []string{"the old jobs stay in effect, but the host's own settings were reloaded"})
+		expect(t, base.ExitFailed, nil, []string{"the old jobs stay in effect, but the host's own settings were reloaded"})
 }

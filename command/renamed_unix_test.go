@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -45,20 +46,20 @@ func (r *renaming) write(names string) {
 
 func (r *renaming) reload(names string) {
 	r.write(names)
-	run(r.t, r.env, "reload").requireCode(r.t, ExitOK)
+	run(r.t, r.env, "reload").requireCode(r.t, base.ExitOK)
 }
 
 // output returns both output streams of a command.
 func (r *renaming) output(token string, args ...string) string {
 	env := maps.Clone(r.env)
-	env[EnvToken] = token
+	env[base.EnvToken] = token
 	result := run(r.t, env, args...)
 	return result.out + result.err
 }
 
 // get returns the body of an answer.
 func (r *renaming) get(token, path string) string {
-	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.env[EnvAddress]+path, nil)
+	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.env[base.EnvAddress]+path, nil)
 	require.NoError(r.t, err)
 	request.Header.Set("Authorization", "Bearer "+token)
 	request.Close = true
@@ -139,7 +140,7 @@ func TestRenamedJobShowsRunInProgress(t *testing.T) {
 	gate := filepath.Join(t.TempDir(), "gate")
 	r := newRenaming(t, printsColdCache+"until [ -e "+gate+" ]; do sleep 0.05; done")
 	t.Cleanup(func() { testutil.Must(t, os.WriteFile(gate, nil, 0o600)) })
-	run(t, r.env, "job", "run", "warm").requireCode(t, ExitOK)
+	run(t, r.env, "job", "run", "warm").requireCode(t, base.ExitOK)
 	testutil.Await(t, "the output of the run", func() bool { return strings.Contains(r.output("operate", "job", "logs", "warm"), "cold cache") })
 	r.reload("name: web-warm, renamedFrom: warm")
 
@@ -147,7 +148,7 @@ func TestRenamedJobShowsRunInProgress(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(r.get("new", "/jobs/web-warm?scope=cluster")), &job))
 	require.Len(t, job.RunningOn, 1, "runs in progress")
 	id := job.RunningOn[0].ID
-	run(t, r.env, "job", "logs", "-run", id, "web-warm").expect(t, ExitOK, nil, []string{"cold cache", "the run has not ended"})
+	run(t, r.env, "job", "logs", "-run", id, "web-warm").expect(t, base.ExitOK, nil, []string{"cold cache", "the run has not ended"})
 	assert.NotContains(t, run(t, r.env, "status").out, "REMOVED JOB", "status")
 	for _, path := range []string{"/jobs/web-warm/logs?follow=false", "/jobs/web-warm/runs/" + id + "/output.txt?node=a"} {
 		assert.Contains(t, r.get("new", path), "cold cache", "%s with a token for the present name", path)
@@ -168,10 +169,10 @@ func TestRenameThatMovesFiringsIsRefused(t *testing.T) {
 	write(`name: web-warm, renamedFrom: warm, schedule: "H H * * *"`)
 	for _, args := range [][]string{{"reload"}, {"plan", dir}} {
 		result := run(t, env, args...)
-		assert.NotEqual(t, ExitOK, result.code, "exit code of %s", args[0])
+		assert.NotEqual(t, base.ExitOK, result.code, "exit code of %s", args[0])
 		assert.Contains(t, result.out+result.err, fmt.Sprintf("schedule: %q", literal), "output of %s", args[0])
 	}
 
 	write(fmt.Sprintf("name: web-warm, renamedFrom: warm, schedule: %q", literal))
-	run(t, env, "reload").requireCode(t, ExitOK)
+	run(t, env, "reload").requireCode(t, base.ExitOK)
 }

@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestReportTest(t *testing.T) {
@@ -30,13 +32,13 @@ func TestReportTest(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	env := map[string]string{EnvAddress: server.URL}
-	run(t, env, "report", "test").expect(t, ExitOK, []string{"onProblem  slack     delivered  200 OK (sent by b)\n"}, []string{"a was not tested"})
-	run(t, env, "report", "test", "-node=c").expect(t, ExitFailed, nil, []string{"onProblem has no receivers"})
-	run(t, env, "report", "test", "good").expect(t, ExitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
-	run(t, env, "report", "test", "backup").expect(t, ExitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
-	run(t, env, "report", "test", "-format=json", "backup").expect(t, ExitFailed, []string{`"delivered": false`}, nil)
-	run(t, env, "report", "test", "silent").expect(t, ExitFailed, nil, []string{"silent has no report receivers", "onProblem"})
-	run(t, env, "report", "test", "bakcup").expect(t, ExitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
-	run(t, map[string]string{EnvAddress: nobody}, "report", "test", "good").expect(t, ExitFailed, nil, []string{"cannot reach an agent"})
+	env := map[string]string{base.EnvAddress: server.URL}
+	run(t, env, "report", "test").expect(t, base.ExitOK, []string{"onProblem  slack     delivered  200 OK (sent by b)\n"}, []string{"a was not tested"})
+	run(t, env, "report", "test", "-node=c").expect(t, base.ExitFailed, nil, []string{"onProblem has no receivers"})
+	run(t, env, "report", "test", "good").expect(t, base.ExitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
+	run(t, env, "report", "test", "backup").expect(t, base.ExitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
+	run(t, env, "report", "test", "-format=json", "backup").expect(t, base.ExitFailed, []string{`"delivered": false`}, nil)
+	run(t, env, "report", "test", "silent").expect(t, base.ExitFailed, nil, []string{"silent has no report receivers", "onProblem"})
+	run(t, env, "report", "test", "bakcup").expect(t, base.ExitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
+	run(t, map[string]string{base.EnvAddress: nobody}, "report", "test", "good").expect(t, base.ExitFailed, nil, []string{"cannot reach an agent"})
 }

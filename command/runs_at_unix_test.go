@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -26,7 +27,7 @@ func TestFindAndCancelOneRun(t *testing.T) {
 		return records
 	}
 	for range 2 {
-		runNow(env, "run", "long").requireCode(t, ExitOK)
+		runNow(env, "run", "long").requireCode(t, base.ExitOK)
 	}
 	running := runsAt("now")
 	require.Len(t, running, 2, "runs in progress")
@@ -35,7 +36,7 @@ func TestFindAndCancelOneRun(t *testing.T) {
 	assert.Empty(t, runsAt("1h"), "runs before the start")
 	assert.Empty(t, runsAt("now", "other-*"), "runs of other jobs")
 
-	runNow(env, "cancel", "long", "-run", first.ID).expect(t, ExitOK, []string{"Cancelled run " + first.ID + " of long on a.\n"}, nil)
+	runNow(env, "cancel", "long", "-run", first.ID).expect(t, base.ExitOK, []string{"Cancelled run " + first.ID + " of long on a.\n"}, nil)
 	statuses := map[string]string{}
 	for _, r := range runsAt(first.StartedAt.Format(time.RFC3339)) {
 		if r.Run != nil {
@@ -47,15 +48,15 @@ func TestFindAndCancelOneRun(t *testing.T) {
 	require.Len(t, later, 1, "runs after the cancellation")
 	assert.Equal(t, second, later[0].Running, "the run that continues")
 
-	runNow(env, "cancel", "long", "-run", first.ID).expect(t, ExitFailed, nil, []string{"has already ended with the status cancelled"})
-	runNow(env, "cancel", "long", "-run", strings.Repeat("0", 32)).expect(t, ExitFailed, nil, []string{"long has no run"})
-	runNow(env, "cancel", "long", "-run=").expect(t, ExitMisuse, nil, []string{"-run needs the ID of a run"})
-	runNow(env, "cancel", "long").requireCode(t, ExitOK)
+	runNow(env, "cancel", "long", "-run", first.ID).expect(t, base.ExitFailed, nil, []string{"has already ended with the status cancelled"})
+	runNow(env, "cancel", "long", "-run", strings.Repeat("0", 32)).expect(t, base.ExitFailed, nil, []string{"long has no run"})
+	runNow(env, "cancel", "long", "-run=").expect(t, base.ExitMisuse, nil, []string{"-run needs the ID of a run"})
+	runNow(env, "cancel", "long").requireCode(t, base.ExitOK)
 }
 
 func TestFailedRuns(t *testing.T) {
 	env := runningAgent(t, `jobs: [{name: good, command: "true", schedule: manual}, {name: bad, command: "false", schedule: manual}]`)
-	runNow(env, "run", "*", "-y", "-wait").requireCode(t, ExitFailed)
+	runNow(env, "run", "*", "-y", "-wait").requireCode(t, base.ExitFailed)
 	var records []api.RunRecord
 	runNow(env, "runs", "-failed", "-format=json").decode(t, &records)
 	assert.Equal(t, []string{"bad"}, lists.Map(records, func(r api.RunRecord) string { return r.Job }), "jobs")
@@ -66,6 +67,6 @@ func TestFailedRuns(t *testing.T) {
 		"-at=yesterday":        "the time of day is missing",
 		"-at=tomorrow 12:00":   "in the future",
 	} {
-		runNow(env, append([]string{"runs"}, strings.Fields(options)...)...).expect(t, ExitMisuse, nil, []string{want})
+		runNow(env, append([]string{"runs"}, strings.Fields(options)...)...).expect(t, base.ExitMisuse, nil, []string{want})
 	}
 }

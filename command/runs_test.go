@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // serveRuns answers GET /runs with two records in a page, and returns the queries that it gets.
@@ -31,7 +32,7 @@ func serveRuns(t *testing.T, all api.RunPage) (env map[string]string, queries ch
 		_ = json.NewEncoder(w).Encode(page)
 	}))
 	t.Cleanup(server.Close)
-	return map[string]string{EnvAddress: server.URL}, queries
+	return map[string]string{base.EnvAddress: server.URL}, queries
 }
 
 func someRuns() api.RunPage {
@@ -51,7 +52,7 @@ func TestRunsFollowsPages(t *testing.T) {
 	if got, want := <-queries, "fold_polls=true&from=2026-03-01T11%3A00%3A00Z&job=b%2A&limit=1000&node=a&status=failure%2Clost%2Cmissed&to=2026-03-01T11%3A59%3A00Z&trigger=retry"; got != want {
 		t.Errorf("the query is %s, want %s", got, want)
 	}
-	r.expect(t, ExitOK, []string{"TIME"}, nil)
+	r.expect(t, base.ExitOK, []string{"TIME"}, nil)
 	golden(t, "runs.txt", r.out)
 
 	for args, want := range map[string]int{"-n=0": 3, "-n=1": 1, "-n=2": 2, "-n=9": 3} {
@@ -77,16 +78,16 @@ func TestRunsSaysWhatIsMissing(t *testing.T) {
 	page.Runs, page.CatchingUp, page.Gaps = nil, true, []api.Gap{{Node: "b", From: api.At(noon.Add(-time.Hour)), To: api.At(noon)}}
 	env, _ := serveRuns(t, page)
 	notes := []string{"records before 2026-03-01 10:20:00Z", "of node b may be missing from 2026-03-01 11:00:00Z to 2026-03-01 12:00:00Z", "still copying"}
-	run(t, env, "runs", "-from=7d").expect(t, ExitOK, []string{"no runs\n"}, notes)
-	run(t, env, "runs", "-from=7d", "-format=json").expect(t, ExitOK, []string{"[]\n"}, notes)
+	run(t, env, "runs", "-from=7d").expect(t, base.ExitOK, []string{"no runs\n"}, notes)
+	run(t, env, "runs", "-from=7d", "-format=json").expect(t, base.ExitOK, []string{"[]\n"}, notes)
 }
 
 func TestRunsErrors(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, nil)}
-	run(t, env, "runs", "-from=recently").expect(t, ExitMisuse, nil, []string{"expected a time such as 2h"})
-	run(t, env, "runs", "-format=xml").expect(t, ExitMisuse, nil, []string{"table, csv or json"})
-	run(t, env, "runs", "-n=-1").expect(t, ExitMisuse, nil, []string{"above 0"})
-	run(t, env, "job", "list", "-format=csv").expect(t, ExitMisuse, nil, []string{"table or json"})
+	env := map[string]string{base.EnvAddress: serve(t, nil)}
+	run(t, env, "runs", "-from=recently").expect(t, base.ExitMisuse, nil, []string{"expected a time such as 2h"})
+	run(t, env, "runs", "-format=xml").expect(t, base.ExitMisuse, nil, []string{"table, csv or json"})
+	run(t, env, "runs", "-n=-1").expect(t, base.ExitMisuse, nil, []string{"above 0"})
+	run(t, env, "job", "list", "-format=csv").expect(t, base.ExitMisuse, nil, []string{"table or json"})
 }
 
 func TestRunsSummary(t *testing.T) {
@@ -95,16 +96,16 @@ func TestRunsSummary(t *testing.T) {
 		{Name: "=idle", Missed: 4},
 	}}
 	answer.CompleteSince = api.At(noon.Add(-time.Hour))
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/runs/totals": answer})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/runs/totals": answer})}
 
 	t.Run("table", func(t *testing.T) {
 		r := run(t, env, "runs", "-summary", "-from=7d")
-		r.expect(t, ExitOK, []string{"JOB"}, []string{"records before 2026-03-01 11:00:00Z"})
+		r.expect(t, base.ExitOK, []string{"JOB"}, []string{"records before 2026-03-01 11:00:00Z"})
 		golden(t, "runs-summary.txt", r.out)
 	})
 	t.Run("csv", func(t *testing.T) {
 		want := "max_duration\nbackup,30,27,2,0,1,0,754.000,3600.000\n'=idle,0,0,0,0,0,4,,\n"
-		run(t, env, "runs", "-summary", "-format=csv").expect(t, ExitOK, []string{want}, nil)
+		run(t, env, "runs", "-summary", "-format=csv").expect(t, base.ExitOK, []string{want}, nil)
 	})
 	t.Run("the slowest as JSON", func(t *testing.T) {
 		var got []api.RunTotal
@@ -136,13 +137,5 @@ func TestRunsOnATerminal(t *testing.T) {
 		r := run(t, env, "runs", c.option)
 		assert.Equal(t, c.rows, strings.Count(r.out, "backup"), "rows for %+v", c)
 		assert.Equal(t, c.hint, r.err, "standard error for %+v", c)
-	}
-}
-
-func TestCSVText(t *testing.T) {
-	for text, want := range map[string]string{
-		"": "", "job-1": "job-1", "1+1": "1+1", "a;b": "a;b", "a;=1": "a;'=1", "-1": "'-1", "＝1": "'＝1", `"=1`: `'"=1`, "\u00a0+1": "'\u00a0+1", "\t@a": "' @a",
-	} {
-		assert.Equal(t, want, csvText(text), "the cell for %q", text)
 	}
 }

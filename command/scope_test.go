@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/render"
 )
 
 // Tables name the nodes.
@@ -23,10 +25,10 @@ func TestTablesCoverTheCluster(t *testing.T) {
 	why.Missed[0].Node = "yacron-c"
 	address := serve(t, map[string]any{"/jobs": jobs, "/jobs/gone": jobs[5], "/jobs/backup/why": why})
 	r := run(t, nil, "job", "list", "-address", address)
-	r.expect(t, ExitOK, []string{"JOB"}, nil)
+	r.expect(t, base.ExitOK, []string{"JOB"}, nil)
 	golden(t, "job/list-cluster.txt", r.out)
-	run(t, nil, "job", "show", "gone", "-address", address).expect(t, ExitOK, []string{"Paused    on all nodes until 2026-03-01 13:00:00Z\n"}, nil)
-	run(t, nil, "why", "backup", "-verbose", "-address", address).expect(t, ExitOK, []string{
+	run(t, nil, "job", "show", "gone", "-address", address).expect(t, base.ExitOK, []string{"Paused    on all nodes until 2026-03-01 13:00:00Z\n"}, nil)
+	run(t, nil, "why", "backup", "-verbose", "-address", address).expect(t, base.ExitOK, []string{
 		"Runs now  on yacron-b since 2026-03-01 12:00:00Z, trigger retry 2; the node can't be reached, so the run may have ended\n", "no-quorum  yacron-c  1 of 3 nodes agree\n",
 	}, nil)
 }
@@ -43,7 +45,7 @@ func requests(t *testing.T, scope, body string) (env map[string]string, asked *[
 		_, _ = io.WriteString(w, body)
 	}))
 	t.Cleanup(server.Close)
-	return map[string]string{EnvAddress: server.URL}, asked
+	return map[string]string{base.EnvAddress: server.URL}, asked
 }
 
 // hostRequest is the request with which a command learns whether the job belongs to a host.
@@ -59,24 +61,24 @@ func TestScopeOfQuestions(t *testing.T) {
 		"-format=json -cluster=false ": "GET /jobs/a/runs",
 	} {
 		env, asked := requests(t, api.ScopeCluster, `{"name": "a"}`)
-		run(t, env, append([]string{"job", "history", "a"}, strings.Fields(options)...)...).expect(t, ExitOK, []string{"a"}, nil)
-		findZone := If(!strings.Contains(options, "json"), ", GET /jobs/a")
+		run(t, env, append([]string{"job", "history", "a"}, strings.Fields(options)...)...).expect(t, base.ExitOK, []string{"a"}, nil)
+		findZone := render.If(!strings.Contains(options, "json"), ", GET /jobs/a")
 		want = hostRequest + want + findZone
 		if got := strings.Join(*asked, ", "); got != want {
 			t.Errorf("%q asks %s, want %s", options, got, want)
 		}
 	}
-	run(t, nil, "job", "history", "a", "-cluster=perhaps").expect(t, ExitMisuse, nil, []string{"must be true or false"})
+	run(t, nil, "job", "history", "a", "-cluster=perhaps").expect(t, base.ExitMisuse, nil, []string{"must be true or false"})
 }
 
 func TestPauseOnAllNodes(t *testing.T) {
 	result := `{"pause": {"since": "2026-03-01T12:00:00+00:00", "until": "2026-03-01T13:00:00+00:00"}, "unreached": ["yacron-c"]}`
 	job := api.Job{Name: "a"}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/cluster": api.Cluster{}, "/jobs": []api.Job{job}, "/jobs/a": job, "/jobs/a/pause": result, "/jobs/a/resume": result,
 	})}
 	unreached := []string{"warning: not in effect yet on yacron-c: nodes apply the change"}
-	run(t, env, "job", "pause", "a", "-cluster").expect(t, ExitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
-	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, ExitOK, []string{`"unreached": [`}, nil)
-	run(t, env, "job", "resume", "a", "-cluster").expect(t, ExitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
+	run(t, env, "job", "pause", "a", "-cluster").expect(t, base.ExitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
+	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, base.ExitOK, []string{`"unreached": [`}, nil)
+	run(t, env, "job", "resume", "a", "-cluster").expect(t, base.ExitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
 }

@@ -1,25 +1,25 @@
 package command
 
 import (
-	"math"
-	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"pgregory.net/rapid"
+
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/cluster"
 )
 
 func TestSize(t *testing.T) {
 	r := run(t, nil, "size", "-nodes=5", "-p", "0.99")
-	r.expect(t, ExitOK, []string{"NODES  QUORUM", "SKIPPED OF 8760"}, nil)
+	r.expect(t, base.ExitOK, []string{"NODES  QUORUM", "SKIPPED OF 8760"}, nil)
 	golden(t, "size/table.txt", r.out)
 
 	r = run(t, nil, "size", "-nodes=3", "-p=0.9", "-firings=1000", "-format=json")
 	golden(t, "size/list.json", r.out)
-	var list []Size
+	var list []cluster.Size
 	r.decode(t, &list)
 	three := list[2]
 	assert.Equal(t, 3, three.Nodes, "nodes")
@@ -32,49 +32,14 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// TestSizeIsBinomial counts, in exact fractions, over all sets of nodes that are up.
-func TestSizeIsBinomial(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		nodes := rapid.IntRange(1, 11).Draw(t, "nodes")
-		percent := rapid.Int64Range(1, 999).Draw(t, "permille")
-		up, down := big.NewRat(percent, 1000), big.NewRat(1000-percent, 1000)
-		skips := new(big.Rat)
-		for set := range 1 << nodes {
-			chance, there := big.NewRat(1, 1), 0
-			for i := range nodes {
-				if set>>i&1 == 1 {
-					chance.Mul(chance, up)
-					there++
-				} else {
-					chance.Mul(chance, down)
-				}
-			}
-			if 2*there <= nodes {
-				skips.Add(skips, chance)
-			}
-		}
-		want, _ := skips.Float64()
-		got := sizeOf(nodes, float64(percent)/1000, 1)
-		if math.Abs(got.Skips-want) > 1e-9*want {
-			t.Errorf("the probability of a skip is %g, want %g", got.Skips, want)
-		}
-		if sum := got.Runs + got.Skips; math.Abs(sum-1) > 1e-12 {
-			t.Errorf("the probabilities of a run and a skip add up to %g, want 1", sum)
-		}
-		if got.Skipped != got.Skips {
-			t.Errorf("got %g skipped firings out of one, want %g", got.Skipped, got.Skips)
-		}
-	})
-}
-
 // A probability that is too small for a float64 is still a number in both formats.
 func TestSizeUnderflow(t *testing.T) {
 	r := run(t, nil, "size", "-nodes=99", "-p=0.99999999")
-	r.expect(t, ExitOK, []string{"100.000000000000%"}, nil)
+	r.expect(t, base.ExitOK, []string{"100.000000000000%"}, nil)
 	if strings.Contains(r.out, "BADPREC") || strings.Contains(r.out, "Inf") {
 		t.Errorf("got\n%s", r.out)
 	}
-	run(t, nil, "size", "-nodes=99", "-p=0.99999999", "-format=json").expect(t, ExitOK, []string{`"nodes": 99`}, nil)
+	run(t, nil, "size", "-nodes=99", "-p=0.99999999", "-format=json").expect(t, base.ExitOK, []string{`"nodes": 99`}, nil)
 }
 
 func TestSizeMisuse(t *testing.T) {
@@ -83,7 +48,7 @@ func TestSizeMisuse(t *testing.T) {
 		"-p=1": "-p=1: must be a number between 0 and 1", "-p=0": "-p=0: ", "-p=NaN": "-p=NaN: ", "-p=99": "-p=99: ",
 		"-firings=0": "-firings=0: must be a number above 0", "-firings=+Inf": "-firings=+Inf: ",
 	} {
-		run(t, nil, "size", args).expect(t, ExitMisuse, nil, []string{want, "yacron2 size -help"})
+		run(t, nil, "size", args).expect(t, base.ExitMisuse, nil, []string{want, "yacron2 size -help"})
 	}
 }
 

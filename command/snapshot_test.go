@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
@@ -24,19 +26,19 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 			_, _ = w.Write(data)
 		}))
 		t.Cleanup(server.Close)
-		return map[string]string{EnvAddress: server.URL}
+		return map[string]string{base.EnvAddress: server.URL}
 	}
 	dir := t.TempDir()
 	path := filepath.Join(dir, "history.snap")
-	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, ExitOK, []string{"Saved"}, nil)
-	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, ExitFailed, nil, []string{"incomplete"})
+	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, base.ExitOK, []string{"Saved"}, nil)
+	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, base.ExitFailed, nil, []string{"incomplete"})
 	files, _ := os.ReadDir(dir)
 	assert.Len(t, files, 1, "the failed save should not leave a temporary file")
 	got, err := os.ReadFile(path)
 	require.NoError(t, err)
 	assert.Equal(t, whole.Bytes(), got, "the failed save should keep the earlier snapshot")
-	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, ExitOK, []string{whole.String()}, nil)
-	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, ExitFailed, nil, []string{"not a regular file"})
+	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, base.ExitOK, []string{whole.String()}, nil)
+	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, base.ExitFailed, nil, []string{"not a regular file"})
 }
 
 func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
@@ -45,14 +47,14 @@ func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
 		w.Write([]byte(`{"records": 20, "added": 6, "too_old": 2, "no_room": 3, "conflicting": 4, "future": 5, "shortened": 1}`))
 	}))
 	defer server.Close()
-	run(t, map[string]string{EnvAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, ExitOK, []string{"Added 6 of 20"},
+	run(t, map[string]string{base.EnvAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, base.ExitOK, []string{"Added 6 of 20"},
 		[]string{"2 records older", "3 records because the history is full", "4 records for which the agent already has", "5 records dated", "texts of 1 record"})
 }
 
 func TestSnapshotErrors(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, nil), "TERM": "xterm"}
+	env := map[string]string{base.EnvAddress: serve(t, nil), "TERM": "xterm"}
 	path := filepath.Join(t.TempDir(), "none")
-	run(t, env, "snapshot", "save").expect(t, ExitMisuse, nil, []string{"one file name"})
-	run(t, env, "snapshot", "save", "-").expect(t, ExitMisuse, nil, []string{"binary data"})
-	run(t, env, "snapshot", "restore", path).expect(t, ExitFailed, nil, []string{path})
+	run(t, env, "snapshot", "save").expect(t, base.ExitMisuse, nil, []string{"one file name"})
+	run(t, env, "snapshot", "save", "-").expect(t, base.ExitMisuse, nil, []string{"binary data"})
+	run(t, env, "snapshot", "restore", path).expect(t, base.ExitFailed, nil, []string{path})
 }

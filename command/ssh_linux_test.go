@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/command/sshrelay"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
@@ -99,7 +100,7 @@ func (h *sshHost) write(t *testing.T, name, text string) {
 func (h *sshHost) install(t *testing.T, address string) {
 	program, err := os.Executable()
 	require.NoError(t, err)
-	h.write(t, "host/yacron2", fmt.Sprintf("#!/bin/sh\necho Welcome\n%s=1 %s=%s exec %s \"$@\"\n", asProgram, EnvAddress, address, program))
+	h.write(t, "host/yacron2", fmt.Sprintf("#!/bin/sh\necho Welcome\n%s=1 %s=%s exec %s \"$@\"\n", asProgram, base.EnvAddress, address, program))
 }
 
 // agentOnSocket starts an agent that needs a token, and returns the address of its socket.
@@ -115,14 +116,14 @@ func agentOnSocket(t *testing.T, jobs string) string {
 func TestCommandsThroughSSH(t *testing.T) {
 	host := startSSHHost(t)
 	host.install(t, agentOnSocket(t, `jobs: [{name: count, command: "seq 100000 | tail -n 900", schedule: manual}]`))
-	env := map[string]string{EnvAddress: "ssh://web1"}
+	env := map[string]string{base.EnvAddress: "ssh://web1"}
 
-	runNow(env, "run", "count", "-wait").requireCode(t, ExitOK)
+	runNow(env, "run", "count", "-wait").requireCode(t, base.ExitOK)
 	assert.Equal(t, 1, host.disconnect(), "logins for one command")
-	runNow(env, "job", "logs", "count").expect(t, ExitOK, []string{"99101\n", "100000\n"}, nil)
-	runNow(env, "run", "count", "-token=read").expect(t, ExitFailed, nil, []string{"this token may only read"})
+	runNow(env, "job", "logs", "count").expect(t, base.ExitOK, []string{"99101\n", "100000\n"}, nil)
+	runNow(env, "run", "count", "-token=read").expect(t, base.ExitFailed, nil, []string{"this token may only read"})
 	runNow(env, "job", "list", "-address=ssh://web1/run/other.sock").
-		expect(t, ExitFailed, nil, []string{"no agent of that account listens on unix:///run/other.sock"})
+		expect(t, base.ExitFailed, nil, []string{"no agent of that account listens on unix:///run/other.sock"})
 }
 
 func TestDashboardLogsInAgain(t *testing.T) {
@@ -146,18 +147,18 @@ func TestDashboardLogsInAgain(t *testing.T) {
 func TestErrorsThroughSSH(t *testing.T) {
 	host := startSSHHost(t)
 	list := func() result { return runNow(nil, "job", "list", "-address=ssh://web1") }
-	list().expect(t, ExitFailed, nil, []string{"error: cannot reach an agent at ssh://web1: yacron2 is not installed on the host"})
+	list().expect(t, base.ExitFailed, nil, []string{"error: cannot reach an agent at ssh://web1: yacron2 is not installed on the host"})
 
 	// This is what version 0.12 prints.
 	host.write(t, "host/yacron2", "#!/bin/sh\necho 'error: unknown command \"ssh-relay\"\nhint: yacron2 -help lists the commands' >&2\nexit 2\n")
 	const tooOld = "error: cannot reach an agent at ssh://web1: the host's yacron2 is older than 0.13: upgrade it, or run the command on the host\n"
-	assert.Equal(t, result{ExitFailed, "", tooOld}, list())
+	assert.Equal(t, result{base.ExitFailed, "", tooOld}, list())
 
 	host.install(t, "unix://"+filepath.Join(host.dir, "none.sock"))
-	list().expect(t, ExitFailed, nil, []string{"cannot reach an agent at ssh://web1", "none.sock", "is it running?"})
+	list().expect(t, base.ExitFailed, nil, []string{"cannot reach an agent at ssh://web1", "none.sock", "is it running?"})
 
 	host.write(t, "user-key.pub", "")
-	list().expect(t, ExitFailed, nil, []string{"Permission denied (publickey)", "ssh has ended with exit status 255"})
+	list().expect(t, base.ExitFailed, nil, []string{"Permission denied (publickey)", "ssh has ended with exit status 255"})
 }
 
 func TestRelayFindsTheLocalAgent(t *testing.T) {

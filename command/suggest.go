@@ -3,6 +3,8 @@ package command
 import (
 	"strings"
 
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/render"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -63,17 +65,17 @@ var commandAdvice = map[string]string{
 const crontabAdvice = "crontabs need no conversion: yacron2 validate FILE checks one, and yacron2 agent FILE runs it"
 
 // unknownCommand returns the error for an unknown first word of the command line.
-func unknownCommand(all []*Command, name string) error {
+func unknownCommand(all []*base.Command, name string) error {
 	if advice := commandAdvice[name]; advice != "" {
-		return Usagef("unknown command %q", name).WithHint("%s", advice)
+		return base.Usagef("unknown command %q", name).WithHint("%s", advice)
 	}
-	return Usagef("unknown command %q%s", name, suggestCommand(all, "", name))
+	return base.Usagef("unknown command %q%s", name, suggestCommand(all, "", name))
 }
 
 // suggestCommand returns a suggestion for an unknown word after a group of commands, or "". The group is "" for the
 // first word of the command line.
-func suggestCommand(all []*Command, group, word string) string {
-	prefix := If(group != "", group+" ")
+func suggestCommand(all []*base.Command, group, word string) string {
+	prefix := render.If(group != "", group+" ")
 	meant := likelyCommands(all, prefix, word)
 	var inGroup []string
 	for _, name := range meant {
@@ -84,14 +86,14 @@ func suggestCommand(all []*Command, group, word string) string {
 		}
 	}
 	if len(inGroup) > 0 {
-		return Suggestion(inGroup...)
+		return render.Suggestion(inGroup...)
 	}
-	return Suggestion(lists.Map(meant, func(name string) string { return "yacron2 " + name })...)
+	return render.Suggestion(lists.Map(meant, func(name string) string { return "yacron2 " + name })...)
 }
 
 // likelyCommands returns the full names of the commands that prefix+word may stand for. It tries the known guesses,
 // then the same word in other groups, and then misspellings.
-func likelyCommands(all []*Command, prefix, word string) []string {
+func likelyCommands(all []*base.Command, prefix, word string) []string {
 	var siblings []string
 	byLastWord := map[string][]string{}
 	for _, c := range all {
@@ -106,7 +108,7 @@ func likelyCommands(all []*Command, prefix, word string) []string {
 			return meant
 		}
 	}
-	if near := Nearest(word, siblings); near != "" {
+	if near := render.Nearest(word, siblings); near != "" {
 		return []string{prefix + near}
 	}
 	return nil
@@ -116,10 +118,10 @@ func likelyCommands(all []*Command, prefix, word string) []string {
 func misplacedOption(option string) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(option, "-"), "=")
 	example := "COMMAND [options]"
-	if guesses := OptionGuesses[name]; len(guesses) > 0 {
+	if guesses := base.OptionGuesses[name]; len(guesses) > 0 {
 		example = "COMMAND -" + guesses[0]
 	}
-	return Usagef("unknown option %s before a command", option).
+	return base.Usagef("unknown option %s before a command", option).
 		WithHint("options come after the command: yacron2 %s", example).
 		WithHint("yacron2 help all lists the commands")
 }

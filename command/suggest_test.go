@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -35,14 +36,14 @@ func TestSuggestions(t *testing.T) {
 		"version -json":                "unknown option -json\n",
 	} {
 		t.Run(line, func(t *testing.T) {
-			run(t, nil, strings.Fields(line)...).expect(t, ExitMisuse, nil, []string{want})
+			run(t, nil, strings.Fields(line)...).expect(t, base.ExitMisuse, nil, []string{want})
 		})
 	}
 }
 
 func TestGuessesLeadToExistingNames(t *testing.T) {
 	all := commands(ProcessEnv())
-	names := lists.Map(all, func(c *Command) string { return c.Name })
+	names := lists.Map(all, func(c *base.Command) string { return c.Name })
 	for guess, meant := range commandGuesses {
 		if slices.Contains(names, guess) {
 			t.Errorf("the guess %q is a command", guess)
@@ -53,10 +54,10 @@ func TestGuessesLeadToExistingNames(t *testing.T) {
 			}
 		}
 	}
-	for guess, meant := range OptionGuesses {
+	for guess, meant := range base.OptionGuesses {
 		for _, option := range meant {
 			name, _, _ := strings.Cut(option, "=")
-			if !slices.ContainsFunc(all, func(c *Command) bool { return c.Flags.Lookup(name) != nil }) {
+			if !slices.ContainsFunc(all, func(c *base.Command) bool { return c.Flags.Lookup(name) != nil }) {
 				t.Errorf("-%s leads to the unknown option -%s", guess, name)
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // An agent without free file descriptors still reaches systemd, here on an abstract socket.
@@ -25,5 +27,5 @@ func TestAgentNotifiesWithoutDescriptors(t *testing.T) {
 	if message := next(); message != stateStopping {
 		t.Errorf("got %q", message)
 	}
-	p.exits(ExitOK)
+	p.exits(base.ExitOK)
 }

@@ -3,18 +3,15 @@
 package command
 
 import (
-	"context"
 	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/stretchr/testify/require"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // The states of sd_notify(3).
@@ -87,7 +84,7 @@ func TestAgentUnderSystemd(t *testing.T) {
 			t.Fatalf("got %q", message)
 		}
 	}
-	p.exits(ExitOK)
+	p.exits(base.ExitOK)
 }
 
 func TestAgentWithMissingNotifySocket(t *testing.T) {
@@ -95,7 +92,7 @@ func TestAgentWithMissingNotifySocket(t *testing.T) {
 	p := startWith(t, []string{"NOTIFY_SOCKET=/does/not/exist"}, "agent", "-config-dir", dir)
 	p.await("cannot notify systemd: NOTIFY_SOCKET: ")
 	p.signal(syscall.SIGTERM)
-	p.exits(ExitOK)
+	p.exits(base.ExitOK)
 }
 
 // A supervisor that has stopped reading does not keep the agent from stopping.
@@ -116,66 +113,5 @@ func TestAgentWithFullNotifySocket(t *testing.T) {
 		_ = syscall.Close(fd)
 	}
 	p.signal(syscall.SIGTERM)
-	p.exits(ExitOK)
-}
-
-// The watchdog is on if its limit is valid and meant for this process.
-func TestNotifierEnvironment(t *testing.T) {
-	dir, err := os.MkdirTemp("", "yacron2-") // t.TempDir can be too long for a socket path
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	path := filepath.Join(dir, "n")
-	conn, err := net.ListenPacket("unixgram", path)
-	require.NoError(t, err)
-	defer conn.Close()
-
-	for _, test := range []struct {
-		socket, usec, pid string
-		want              time.Duration
-	}{
-		{path, "3000000", "", 3 * time.Second}, {path, "3000000", strconv.Itoa(os.Getpid()), 3 * time.Second},
-		{path, "3000000", strconv.Itoa(os.Getpid() + 1), 0}, {"", "3000000", "", 0},
-		{path, "", "", 0}, {path, "0", "", 0}, {path, "-5", "", 0}, {path, "soon", "", 0},
-	} {
-		t.Setenv("NOTIFY_SOCKET", test.socket)
-		t.Setenv("WATCHDOG_USEC", test.usec)
-		t.Setenv("WATCHDOG_PID", test.pid)
-		n, err := newNotifier()
-		if err != nil || n.watchdog != test.want {
-			t.Errorf("%+v: watchdog %v, error %v", test, n.watchdog, err)
-		}
-		n.close()
-	}
-}
-
-// A hung agent does not ping the watchdog.
-func TestKeepAlive(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var messages []string
-		ctx, cancel := context.WithCancel(t.Context())
-		hang := make(chan struct{})
-		asked := 0
-		ended := make(chan struct{})
-		go func() {
-			defer close(ended)
-			keepAlive(ctx, 10*time.Second, func() {
-				if asked++; asked > 3 {
-					<-hang
-				}
-			}, func(state string) { messages = append(messages, state) })
-		}()
-		<-time.After(14 * time.Second) // at 0, 5 and 10 s
-		synctest.Wait()
-		if len(messages) != 3 || messages[0] != "WATCHDOG=1" {
-			t.Errorf("after 14 s: %q", messages)
-		}
-		<-time.After(time.Minute)
-		synctest.Wait()
-		if len(messages) != 3 {
-			t.Errorf("while it hangs: %q", messages)
-		}
-		cancel()
-		close(hang)
-		<-ended
-	})
+	p.exits(base.ExitOK)
 }

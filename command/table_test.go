@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // runOnTerminal is like run, on a terminal of some width.
@@ -23,7 +24,7 @@ func runOnTerminal(env map[string]string, width int, args ...string) string {
 }
 
 func TestTerminalOnlyAddsColours(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/jobs": someJobs()})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/jobs": someJobs()})}
 	piped := run(t, env, "jobs").out
 	env["TERM"] = "xterm"
 	coloured := runOnTerminal(env, 200, "jobs")
@@ -37,7 +38,7 @@ func TestJobsFitTheTerminal(t *testing.T) {
 	jobs := spreadJobs()
 	jobs[0].Timezone, jobs[0].LastRun.Node = "Europe/Berlin", "a-node-with-a-long-name"
 	jobs[1].Name, jobs[1].Paused = "clearsessions", &api.Pause{Everywhere: true, Until: api.At(noon.Add(time.Hour))}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/jobs": jobs})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/jobs": jobs})}
 	for width := 80; width <= 140; width += 10 {
 		out := runOnTerminal(env, width, "jobs")
 		assert.Contains(t, out, "2026-03-01 16:00:00+01:00", "the next run, at a width of %d", width)
@@ -51,7 +52,7 @@ func TestJobsFitTheTerminal(t *testing.T) {
 func TestTerminalShortensIDsButNoReason(t *testing.T) {
 	const id, cause = "01a2fe562151ee50d0032cb1e1a45ad2", "the database has refused the connection for the third time"
 	failure := api.Run{ID: id, Outcome: api.OutcomeFailure, Cause: cause}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/runs": api.RunPage{Runs: []api.RunRecord{{Job: "j", Time: api.At(noon), Run: &failure}}}})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/runs": api.RunPage{Runs: []api.RunRecord{{Job: "j", Time: api.At(noon), Run: &failure}}}})}
 	assert.Contains(t, run(t, env, "runs").out, id+"  "+cause+"\n", "through a pipe")
 	assert.Contains(t, runOnTerminal(env, 80, "runs"), "  e1a45ad2\n  "+cause+"\n", "on a terminal")
 }

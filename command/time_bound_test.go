@@ -1,14 +1,10 @@
 package command
 
 import (
-	"flag"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
@@ -33,21 +29,7 @@ func TestDayBounds(t *testing.T) {
 }
 
 func TestDatesInRanges(t *testing.T) {
-	run(t, nil, "next", "-schedule=@daily", "-timezone=Asia/Tokyo", "-from=2026-03-01", "-n=1").expect(t, ExitOK, []string{"Sun 2026-03-01 00:00:00 +09:00"}, nil)
+	run(t, nil, "next", "-schedule=@daily", "-timezone=Asia/Tokyo", "-from=2026-03-01", "-n=1").expect(t, base.ExitOK, []string{"Sun 2026-03-01 00:00:00 +09:00"}, nil)
 	run(t, nil, "job", "run", "j", "-from=2026-02-02T00:00:00Z", "-to=2026-02-01T00:00:00Z", "-address", nobody).
-		expect(t, ExitMisuse, nil, []string{"-from is after -to"})
-}
-
-func TestPeriodIncludesTheDateOfItsEnd(t *testing.T) {
-	for args, want := range map[string]string{
-		"-to=2026-02-28":                  "2026-03-01T00:00:00Z",
-		"-to=2026-02-28 -from=2026-02-28": "2026-03-01T00:00:00Z",
-		"-to=2026-02-28T00:00:00Z":        "2026-02-28T00:00:00Z",
-	} {
-		var from, to time.Time
-		flags := FlagSet{FlagSet: flag.NewFlagSet("runs", flag.ContinueOnError)}
-		periodFilter(flags, &from, &to, time.Now, "", "")
-		require.NoError(t, flags.Parse(strings.Fields(args)))
-		assert.Equal(t, want, to.Format(time.RFC3339), "end for %s", args)
-	}
+		expect(t, base.ExitMisuse, nil, []string{"-from is after -to"})
 }

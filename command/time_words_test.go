@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // inAuckland returns noon in a zone where it is already Monday, 2 March, 01:00.
@@ -24,7 +25,7 @@ func TestWordsInAPastPeriod(t *testing.T) {
 	} {
 		env, queries := serveRuns(t, someRuns())
 		r := runWithClock(inAuckland, env, append([]string{"runs"}, strings.Fields(options)...)...)
-		r.requireCode(t, ExitOK)
+		r.requireCode(t, base.ExitOK)
 		query, err := url.ParseQuery(<-queries)
 		require.NoError(t, err)
 		assert.False(t, query.Has("job"), "whether %s selects a job", options)
@@ -38,9 +39,9 @@ func TestWordsInAPastPeriod(t *testing.T) {
 
 func TestWordsInAFuturePeriod(t *testing.T) {
 	runWithClock(inAuckland, nil, "next", "-schedule=@hourly", "-from=tomorrow", "-n=1").
-		expect(t, ExitOK, []string{"Mon 2026-03-02 11:00:00"}, []string{"-from tomorrow means Tue 2026-03-03 00:00:00+13:00\n"})
+		expect(t, base.ExitOK, []string{"Mon 2026-03-02 11:00:00"}, []string{"-from tomorrow means Tue 2026-03-03 00:00:00+13:00\n"})
 
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/cluster": api.Cluster{}})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/cluster": api.Cluster{}})}
 	r := runWithClock(inAuckland, env, "pause", "-all", "-until", "mon 06:00", "-from", "sat 22:00")
 	assert.Contains(t, r.err, "-from sat 22:00 means Sat 2026-03-07 22:00:00+13:00\n-until mon 06:00 means Mon 2026-03-09 06:00:00+13:00\n")
 }

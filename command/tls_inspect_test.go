@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/command/access"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
@@ -17,15 +19,15 @@ import (
 func inspectedFiles(t *testing.T) (dir string, path func(string) string) {
 	t.Helper()
 	dir = createCA(t)
-	createCert(t, dir, "-name=a", "-dns=a.example", "-ip=127.0.0.1", "-days=30").expect(t, ExitOK, []string{"Wrote"}, nil)
-	createCert(t, dir, "-name=b").expect(t, ExitOK, []string{"Wrote"}, nil)
+	createCert(t, dir, "-name=a", "-dns=a.example", "-ip=127.0.0.1", "-days=30").expect(t, base.ExitOK, []string{"Wrote"}, nil)
+	createCert(t, dir, "-name=b").expect(t, base.ExitOK, []string{"Wrote"}, nil)
 	return dir, func(name string) string { return filepath.Join(dir, name) }
 }
 
 func TestTLSInspect(t *testing.T) {
 	_, path := inspectedFiles(t)
 	r := run(t, nil, "tls", "inspect", path("ca.pem"), path("a.pem"), path("a-key.pem"), "-host=a.example", "-host=127.0.0.1")
-	r.expect(t, ExitOK, []string{
+	r.expect(t, base.ExitOK, []string{
 		path("ca.pem") + "\n  Authority  yacron2 cluster CA\n  Issued by  yacron2 cluster CA\n  Valid      2026-03-01 11:00:00Z to 2036-02-27 12:00:00Z, expires in 3650 days\n" +
 			"  Good for   signing certificates\n  Key        ECDSA P-256\n  SHA-256    ",
 		"\n\n" + path("a.pem") + "\n  Certificate  a\n  Issued by    yacron2 cluster CA\n  Hosts        a.example, 127.0.0.1\n" +
@@ -34,8 +36,8 @@ func TestTLSInspect(t *testing.T) {
 	}, nil)
 
 	r = run(t, nil, "tls", "inspect", "-format=json", path("ca.pem"), path("a.pem"), path("a-key.pem"))
-	r.expect(t, ExitOK, []string{"["}, nil)
-	var found []Inspected
+	r.expect(t, base.ExitOK, []string{"["}, nil)
+	var found []access.Inspected
 	r.decode(t, &found)
 	require.Len(t, found, 3, "inspected items")
 	ca, cert, key := found[0], found[1], found[2]
@@ -63,7 +65,7 @@ func TestTLSInspectProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Old, without a host, and with a key that everybody may read.
-	ca, err := pki.LoadCA(path("ca.pem"), path("ca-key.pem"), ReadPEM)
+	ca, err := pki.LoadCA(path("ca.pem"), path("ca-key.pem"), base.ReadPEM)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,19 +94,19 @@ func TestTLSInspectProblems(t *testing.T) {
 		path("old-key.pem") + ": the private key is world-readable: chmod 600": {path("old-key.pem")},
 	} {
 		r := run(t, nil, append([]string{"tls", "inspect"}, args...)...)
-		if r.code != ExitFailed || !strings.Contains(r.err, "error: "+want) {
+		if r.code != base.ExitFailed || !strings.Contains(r.err, "error: "+want) {
 			t.Errorf("%q: exit code %d, %q; want %q", args, r.code, r.err, want)
 		}
 		r = run(t, nil, append([]string{"tls", "inspect", "-format=json"}, args...)...)
-		r.expect(t, ExitFailed, []string{`"problems": [`}, nil)
+		r.expect(t, base.ExitFailed, []string{`"problems": [`}, nil)
 	}
-	run(t, nil, "tls", "inspect", path("a.pem"), "-days=30").expect(t, ExitOK, []string{"expires in 30 days"}, nil)
+	run(t, nil, "tls", "inspect", path("a.pem"), "-days=30").expect(t, base.ExitOK, []string{"expires in 30 days"}, nil)
 	// One bad file does not hide the results of the others.
-	run(t, nil, "tls", "inspect", path("none.pem"), path("a.pem")).expect(t, ExitFailed, []string{"Certificate  a\n"}, []string{"none.pem"})
+	run(t, nil, "tls", "inspect", path("none.pem"), path("a.pem")).expect(t, base.ExitFailed, []string{"Certificate  a\n"}, []string{"none.pem"})
 }
 
 func TestTLSInspectMisuse(t *testing.T) {
-	run(t, nil, "tls", "inspect").expect(t, ExitMisuse, nil, []string{"at least one file is required"})
-	run(t, nil, "tls", "inspect", "-for=mail", "a").expect(t, ExitMisuse, nil, []string{"-for=mail: must be node or https"})
-	run(t, nil, "tls", "inspect", "-days=-1", "a").expect(t, ExitMisuse, nil, []string{"-days=-1: must be 0 or more"})
+	run(t, nil, "tls", "inspect").expect(t, base.ExitMisuse, nil, []string{"at least one file is required"})
+	run(t, nil, "tls", "inspect", "-for=mail", "a").expect(t, base.ExitMisuse, nil, []string{"-for=mail: must be node or https"})
+	run(t, nil, "tls", "inspect", "-days=-1", "a").expect(t, base.ExitMisuse, nil, []string{"-days=-1: must be 0 or more"})
 }

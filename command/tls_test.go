@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // load reads a pair that a command wrote, as an agent would.
@@ -34,7 +36,7 @@ func createCA(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "new", "tls")
 	run(t, nil, "tls", "ca", "create", "-dir", dir).
-		expect(t, ExitOK, []string{"Wrote " + filepath.Join(dir, "ca.pem"), "Wrote " + filepath.Join(dir, "ca-key.pem"), "Valid until 2036-02-27", "yacron2 tls cert create"}, nil)
+		expect(t, base.ExitOK, []string{"Wrote " + filepath.Join(dir, "ca.pem"), "Wrote " + filepath.Join(dir, "ca-key.pem"), "Valid until 2036-02-27", "yacron2 tls cert create"}, nil)
 	return dir
 }
 
@@ -51,7 +53,7 @@ func TestTLSCreate(t *testing.T) {
 	pool.AddCert(ca)
 
 	r := createCert(t, dir, "-name=yacron-a", "-dns=a.example,a2.example", "-dns=localhost", "-ip=127.0.0.1", "-ip=::1", "-days=30")
-	r.expect(t, ExitOK, []string{
+	r.expect(t, base.ExitOK, []string{
 		"for a.example, a2.example, localhost, 127.0.0.1, ::1\n", "Valid until 2026-03-31.\n",
 		"\ncluster:\n  nodeName: yacron-a\n  tls:\n    ca: " + filepath.Join(dir, "ca.pem") + "\n    cert: " + filepath.Join(dir, "yacron-a.pem") +
 			"\n    key: " + filepath.Join(dir, "yacron-a-key.pem") + "\n",
@@ -72,7 +74,7 @@ func TestTLSCreate(t *testing.T) {
 		t.Errorf("valid from %v and %v, want %v", ca.NotBefore, leaf.NotBefore, want)
 	}
 
-	createCert(t, dir, "-name=yacron-b").expect(t, ExitOK, []string{"for yacron-b\n"}, nil)
+	createCert(t, dir, "-name=yacron-b").expect(t, base.ExitOK, []string{"for yacron-b\n"}, nil)
 	if names := load(t, dir, "yacron-b").DNSNames; !slices.Equal(names, []string{"yacron-b"}) {
 		t.Errorf("without -dns and -ip the names are %q", names)
 	}
@@ -81,21 +83,21 @@ func TestTLSCreate(t *testing.T) {
 func TestTLSCreateForHTTPS(t *testing.T) {
 	dir := createCA(t)
 	want := "configuration:\n\nweb:\n  tls:\n    cert: " + filepath.Join(dir, "web.pem") + "\n    key: " + filepath.Join(dir, "web-key.pem") + "\n"
-	createCert(t, dir, "-name=web", "-for=https").expect(t, ExitOK, []string{want}, nil)
-	createCert(t, dir, "-name=web", "-for=mail").expect(t, ExitMisuse, nil, []string{"must be node or https"})
+	createCert(t, dir, "-name=web", "-for=https").expect(t, base.ExitOK, []string{want}, nil)
+	createCert(t, dir, "-name=web", "-for=mail").expect(t, base.ExitMisuse, nil, []string{"must be node or https"})
 }
 
 func TestTLSOverwrite(t *testing.T) {
 	dir := createCA(t)
-	createCert(t, dir, "-name=a").expect(t, ExitOK, []string{"Wrote"}, nil)
+	createCert(t, dir, "-name=a").expect(t, base.ExitOK, []string{"Wrote"}, nil)
 	ca, leaf := load(t, dir, "ca"), load(t, dir, "a")
-	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, ExitFailed, nil, []string{"already exists: use -force to overwrite it"})
-	createCert(t, dir, "-name=a").expect(t, ExitFailed, nil, []string{"a-key.pem already exists: use -force to overwrite it"})
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, base.ExitFailed, nil, []string{"already exists: use -force to overwrite it"})
+	createCert(t, dir, "-name=a").expect(t, base.ExitFailed, nil, []string{"a-key.pem already exists: use -force to overwrite it"})
 	if !load(t, dir, "ca").Equal(ca) || !load(t, dir, "a").Equal(leaf) {
 		t.Fatal("a refused command changed files")
 	}
-	createCert(t, dir, "-name=a", "-force").expect(t, ExitOK, []string{"Wrote"}, nil)
-	run(t, nil, "tls", "ca", "create", "-dir", dir, "-force", "-name=other").expect(t, ExitOK, []string{"Wrote"}, nil)
+	createCert(t, dir, "-name=a", "-force").expect(t, base.ExitOK, []string{"Wrote"}, nil)
+	run(t, nil, "tls", "ca", "create", "-dir", dir, "-force", "-name=other").expect(t, base.ExitOK, []string{"Wrote"}, nil)
 	if load(t, dir, "a").Equal(leaf) || load(t, dir, "ca").Subject.CommonName != "other" {
 		t.Fatal("-force did not overwrite")
 	}
@@ -116,42 +118,42 @@ func TestTLSMisuse(t *testing.T) {
 		"must be an IPv4 or IPv6 address without a": "cert create -name=a -ip=a",
 		"-days=-1: must be":                         "cert create -name=a -days=-1",
 	} {
-		run(t, nil, append([]string{"tls"}, strings.Fields(args)...)...).expect(t, ExitMisuse, nil, []string{want})
+		run(t, nil, append([]string{"tls"}, strings.Fields(args)...)...).expect(t, base.ExitMisuse, nil, []string{want})
 	}
 }
 
 func TestTLSFailures(t *testing.T) {
 	dir := createCA(t)
-	createCert(t, dir, "-name=a", "-days=4000").expect(t, ExitFailed, nil, []string{"the CA expires on 2036-02-27"})
-	createCert(t, dir, "-name=leaf").expect(t, ExitOK, []string{"Wrote"}, nil)
+	createCert(t, dir, "-name=a", "-days=4000").expect(t, base.ExitFailed, nil, []string{"the CA expires on 2036-02-27"})
+	createCert(t, dir, "-name=leaf").expect(t, base.ExitOK, []string{"Wrote"}, nil)
 	createCert(t, dir, "-name=a", "-ca", filepath.Join(dir, "leaf.pem"), "-key", filepath.Join(dir, "leaf-key.pem")).
-		expect(t, ExitFailed, nil, []string{"not a certificate authority"})
+		expect(t, base.ExitFailed, nil, []string{"not a certificate authority"})
 	createCert(t, dir, "-name=a", "-key", filepath.Join(dir, "leaf-key.pem")).
-		expect(t, ExitFailed, nil, []string{"private key does not match"})
+		expect(t, base.ExitFailed, nil, []string{"private key does not match"})
 	createCert(t, dir, "-name=a", "-ca", filepath.Join(dir, "none.pem")).
-		expect(t, ExitFailed, nil, []string{"none.pem", "no such file"})
+		expect(t, base.ExitFailed, nil, []string{"none.pem", "no such file"})
 
 	file := filepath.Join(dir, "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, nil, "tls", "ca", "create", "-dir", filepath.Join(file, "below")).expect(t, ExitFailed, nil, []string{"not a directory"})
+	run(t, nil, "tls", "ca", "create", "-dir", filepath.Join(file, "below")).expect(t, base.ExitFailed, nil, []string{"not a directory"})
 }
 
 // The suggested command can be pasted into a shell.
 func TestTLSCreateQuotesPaths(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "my certs")
 	want := "create -dir '" + dir + "' -name NODE"
-	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, ExitOK, []string{want}, nil)
-	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, ExitOK, []string{"ca: " + filepath.Join(dir, "ca.pem")}, nil)
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, base.ExitOK, []string{want}, nil)
+	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, base.ExitOK, []string{"ca: " + filepath.Join(dir, "ca.pem")}, nil)
 }
 
 // Not even -force replaces the CA by a node's certificate: its key could not be restored.
 func TestCertCreateKeepsCA(t *testing.T) {
 	dir := t.TempDir()
-	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, ExitOK, []string{"Wrote"}, nil)
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, base.ExitOK, []string{"Wrote"}, nil)
 	for _, name := range []string{"ca", "ca-key"} {
-		run(t, nil, "tls", "cert", "create", "-dir", dir, "-force", "-name", name).expect(t, ExitFailed, nil, []string{"would replace the files of the CA"})
+		run(t, nil, "tls", "cert", "create", "-dir", dir, "-force", "-name", name).expect(t, base.ExitFailed, nil, []string{"would replace the files of the CA"})
 	}
-	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, ExitOK, []string{"Wrote"}, nil)
+	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, base.ExitOK, []string{"Wrote"}, nil)
 }

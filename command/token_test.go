@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/command/access"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // The printed lines load, and give the printed token.
@@ -18,7 +20,7 @@ func TestTokenCreate(t *testing.T) {
 	seen := map[string]bool{}
 	for _, more := range [][]string{nil, {"-file", file}} {
 		r := run(t, nil, append([]string{"token", "create", "-format=json", "-name", `ci: "ü" #1`, "-scope=operate", "-jobs", "*-eu, no"}, more...)...)
-		var created NewToken
+		var created access.NewToken
 		r.decode(t, &created)
 		require.GreaterOrEqual(t, len(created.Token), 26, "length of the token")
 		require.NotContains(t, seen, created.Token, "each token should be new")
@@ -39,8 +41,8 @@ func TestTokenCreate(t *testing.T) {
 	if runtime.GOOS != "windows" {
 		assert.Equal(t, os.FileMode(0o600), info.Mode().Perm(), "mode of the token file")
 	}
-	run(t, nil, "token", "create").expect(t, ExitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
-	run(t, nil, "token", "create", "-file", file).expect(t, ExitFailed, nil, []string{"already exists"})
-	run(t, nil, "token", "create", "-scope=root").expect(t, ExitMisuse, nil, []string{"must be one of read, run, approve, operate"})
-	run(t, nil, "token", "create", "-jobs=a,").expect(t, ExitMisuse, nil, []string{"expected job names"})
+	run(t, nil, "token", "create").expect(t, base.ExitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
+	run(t, nil, "token", "create", "-file", file).expect(t, base.ExitFailed, nil, []string{"already exists"})
+	run(t, nil, "token", "create", "-scope=root").expect(t, base.ExitMisuse, nil, []string{"must be one of read, run, approve, operate"})
+	run(t, nil, "token", "create", "-jobs=a,").expect(t, base.ExitMisuse, nil, []string{"expected job names"})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -21,20 +22,20 @@ func TestValidateAs(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"-as new.hcl", "job \"b\" {\n after = [\"dump\"]\n command = \"x\"\n}\n", ExitOK, "3 jobs"},
-		{"-as new.hcl", "log_volume = \"info\"\n", ExitFailed, "new.hcl:1:1"},
-		{"-as dump.yaml", job, ExitOK, "2 jobs"},
-		{"-as dump.yaml", "jobs: []", ExitFailed, "main.yaml:2"},
-		{"-as copy.yaml", job, ExitFailed, "duplicate"},
-		{"-as missing/dump.yaml", job, ExitOK, "1 job"},
-		{"-as teams/shop/a.yaml -config-dir .", "jobs: [{name: b, after: [dump], command: x}]", ExitOK, "3 jobs"},
-		{"-as env", "no assignment", ExitFailed, "line 1"},
-		{"-as _shared.yaml", "defaults: {utc: true}", ExitOK, "no file includes"},
-		{"-as _shared.yaml", "presets: {}", ExitFailed, "presets"},
-		{"-as dump.txt", job, ExitFailed, "would not read"},
-		{"-as .", job, ExitMisuse, "is a directory"},
-		{"-as a.yaml dump.yaml", job, ExitMisuse, "exactly one file"},
-		{"-as a.yaml -bundle", job, ExitMisuse, "cannot be combined"},
+		{"-as new.hcl", "job \"b\" {\n after = [\"dump\"]\n command = \"x\"\n}\n", base.ExitOK, "3 jobs"},
+		{"-as new.hcl", "log_volume = \"info\"\n", base.ExitFailed, "new.hcl:1:1"},
+		{"-as dump.yaml", job, base.ExitOK, "2 jobs"},
+		{"-as dump.yaml", "jobs: []", base.ExitFailed, "main.yaml:2"},
+		{"-as copy.yaml", job, base.ExitFailed, "duplicate"},
+		{"-as missing/dump.yaml", job, base.ExitOK, "1 job"},
+		{"-as teams/shop/a.yaml -config-dir .", "jobs: [{name: b, after: [dump], command: x}]", base.ExitOK, "3 jobs"},
+		{"-as env", "no assignment", base.ExitFailed, "line 1"},
+		{"-as _shared.yaml", "defaults: {utc: true}", base.ExitOK, "no file includes"},
+		{"-as _shared.yaml", "presets: {}", base.ExitFailed, "presets"},
+		{"-as dump.txt", job, base.ExitFailed, "would not read"},
+		{"-as .", job, base.ExitMisuse, "is a directory"},
+		{"-as a.yaml dump.yaml", job, base.ExitMisuse, "exactly one file"},
+		{"-as a.yaml -bundle", job, base.ExitMisuse, "cannot be combined"},
 	} {
 		testutil.Must(t, os.WriteFile(staged, []byte(tt.text), 0o600))
 		r := run(t, nil, append(strings.Fields("validate "+tt.options), staged)...)

@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/command/base"
+	"github.com/yacron2/yacron2/command/deploy"
 )
 
 const goodJobs = `jobs:
@@ -43,11 +46,11 @@ func configDir(t *testing.T, files map[string]string) string {
 }
 
 // validateJSON runs validate with -format=json and reads its result.
-func validateJSON(t *testing.T, code int, args ...string) Validation {
+func validateJSON(t *testing.T, code int, args ...string) deploy.Validation {
 	t.Helper()
 	r := run(t, nil, append([]string{"validate", "-format=json"}, args...)...)
 	r.expect(t, code, []string{"{"}, nil)
-	var v Validation
+	var v deploy.Validation
 	r.decode(t, &v)
 	return v
 }
@@ -55,7 +58,7 @@ func validateJSON(t *testing.T, code int, args ...string) Validation {
 func TestValidateGood(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": goodJobs})
 	file := filepath.Join(dir, "a.yaml")
-	v := validateJSON(t, ExitOK, dir)
+	v := validateJSON(t, base.ExitOK, dir)
 	assert.True(t, v.Valid, "the configuration should be valid")
 	assert.Zero(t, v.Errors, "errors among %v", v.Diagnostics)
 	assert.Zero(t, v.Warnings, "warnings among %v", v.Diagnostics)
@@ -64,14 +67,14 @@ func TestValidateGood(t *testing.T) {
 	assert.NotNil(t, v.Diagnostics, "diagnostics should be a list, not null")
 	for _, args := range [][]string{{dir}, {file}, {"-config-dir", dir}, {"-config-file", file}, {"-strict", dir}} {
 		run(t, nil, append([]string{"validate"}, args...)...).
-			expect(t, ExitOK, []string{"Valid: 1 job, job set " + string(v.JobSetID) + "\n"}, nil)
+			expect(t, base.ExitOK, []string{"Valid: 1 job, job set " + string(v.JobSetID) + "\n"}, nil)
 	}
 	for _, args := range [][]string{{"validate", "-job-set-id", dir}, {"--job-set-id", "-c", dir}} {
-		if r := run(t, nil, args...); r.code != ExitOK || r.out != string(v.JobSetID)+"\n" {
+		if r := run(t, nil, args...); r.code != base.ExitOK || r.out != string(v.JobSetID)+"\n" {
 			t.Errorf("%q printed %q with exit code %d", args, r.out, r.code)
 		}
 	}
-	run(t, nil, "-v", "-c", dir).expect(t, ExitOK, []string{"Valid: "}, []string{"hint: "})
+	run(t, nil, "-v", "-c", dir).expect(t, base.ExitOK, []string{"Valid: "}, []string{"hint: "})
 }
 
 // A folder without files is valid, but probably a mistake.
@@ -81,7 +84,7 @@ func TestValidateNothing(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(empty, "jobs.yaml.txt"), []byte("jobs: []"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, nil, "validate", empty).expect(t, ExitOK, []string{"Valid: 0 jobs"}, []string{hint, ".yaml, .yml, .hcl or .crontab"})
+	run(t, nil, "validate", empty).expect(t, base.ExitOK, []string{"Valid: 0 jobs"}, []string{hint, ".yaml, .yml, .hcl or .crontab"})
 	if r := run(t, nil, "validate", "-job-set-id", empty); strings.Contains(r.out+r.err, hint) {
 		t.Errorf("a script is told: %q", r.err)
 	}
@@ -90,11 +93,11 @@ func TestValidateNothing(t *testing.T) {
 func TestValidateBad(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": badJobs, "b.yaml": "jobs: 5\n", "c.yaml": oddJobs})
 	r := run(t, nil, "validate", dir)
-	r.expect(t, ExitFailed, nil, []string{
+	r.expect(t, base.ExitFailed, nil, []string{
 		filepath.Join(dir, "a.yaml") + ":3:5: error: ", "comand", "command", "  3 |     comand: ***\n", "^\n",
 		filepath.Join(dir, "b.yaml") + ":1:", "error: not valid: ",
 	})
-	v := validateJSON(t, ExitFailed, dir)
+	v := validateJSON(t, base.ExitFailed, dir)
 	assert.False(t, v.Valid, "the configuration should be invalid")
 	assert.GreaterOrEqual(t, v.Errors, 2, "errors among %v", v.Diagnostics)
 	assert.Zero(t, v.Jobs, "jobs")
@@ -106,21 +109,21 @@ func TestValidateBad(t *testing.T) {
 	if !found {
 		t.Errorf("the position is lost: %+v", v.Diagnostics)
 	}
-	run(t, nil, "validate", "-job-set-id", dir).expect(t, ExitFailed, nil, []string{"error: not valid: "})
-	run(t, nil, "-v", "-c", dir).expect(t, ExitFailed, nil, []string{"hint: ", "error: not valid: "})
+	run(t, nil, "validate", "-job-set-id", dir).expect(t, base.ExitFailed, nil, []string{"error: not valid: "})
+	run(t, nil, "-v", "-c", dir).expect(t, base.ExitFailed, nil, []string{"hint: ", "error: not valid: "})
 }
 
 func TestValidateWarnings(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": oddJobs})
-	run(t, nil, "validate", dir).expect(t, ExitOK, []string{"Valid, with 1 warning: 1 job, job set v1:"}, []string{"a.yaml:4:", "warning: "})
-	run(t, nil, "validate", "-strict", dir).expect(t, ExitFailed, nil, []string{"warning: ", "error: not valid: 0 errors, 1 warning\n"})
+	run(t, nil, "validate", dir).expect(t, base.ExitOK, []string{"Valid, with 1 warning: 1 job, job set v1:"}, []string{"a.yaml:4:", "warning: "})
+	run(t, nil, "validate", "-strict", dir).expect(t, base.ExitFailed, nil, []string{"warning: ", "error: not valid: 0 errors, 1 warning\n"})
 
-	v := validateJSON(t, ExitOK, dir)
+	v := validateJSON(t, base.ExitOK, dir)
 	assert.True(t, v.Valid, "a warning should not make the configuration invalid")
 	assert.Equal(t, 1, v.Warnings, "warnings")
 	assert.Len(t, v.Diagnostics, 1, "diagnostics")
 
-	strict := validateJSON(t, ExitFailed, "-strict", dir)
+	strict := validateJSON(t, base.ExitFailed, "-strict", dir)
 	assert.False(t, strict.Valid, "with -strict, a warning should make the configuration invalid")
 	assert.Equal(t, 1, strict.Warnings, "warnings with -strict")
 	assert.Equal(t, 1, strict.Jobs, "jobs with -strict")
@@ -129,10 +132,10 @@ func TestValidateWarnings(t *testing.T) {
 // Several sources form one configuration.
 func TestValidateTogether(t *testing.T) {
 	a, b := configDir(t, map[string]string{"a.yaml": goodJobs}), configDir(t, map[string]string{"b.yaml": oddJobs})
-	if v := validateJSON(t, ExitOK, "-config-dir", a, filepath.Join(b, "b.yaml")); v.Jobs != 2 {
+	if v := validateJSON(t, base.ExitOK, "-config-dir", a, filepath.Join(b, "b.yaml")); v.Jobs != 2 {
 		t.Errorf("%d jobs", v.Jobs)
 	}
-	v := validateJSON(t, ExitFailed, a, filepath.Join(a, "a.yaml"), configDir(t, map[string]string{"again.yaml": goodJobs}))
+	v := validateJSON(t, base.ExitFailed, a, filepath.Join(a, "a.yaml"), configDir(t, map[string]string{"again.yaml": goodJobs}))
 	if v.Valid {
 		t.Error("a job name that occurs twice is valid")
 	}
@@ -141,9 +144,9 @@ func TestValidateTogether(t *testing.T) {
 func TestValidateMissing(t *testing.T) {
 	none := filepath.Join(t.TempDir(), "none")
 	for _, args := range [][]string{{none}, {"-config-dir", none}, {"-config-file", none}} {
-		run(t, nil, append([]string{"validate"}, args...)...).expect(t, ExitFailed, nil, []string{none, "error: not valid: 1 error"})
+		run(t, nil, append([]string{"validate"}, args...)...).expect(t, base.ExitFailed, nil, []string{none, "error: not valid: 1 error"})
 	}
-	run(t, nil, "validate").expect(t, ExitFailed, nil, []string{
+	run(t, nil, "validate").expect(t, base.ExitFailed, nil, []string{
 		"error: no configuration found: neither /does/not/exist nor /does/not/exist.d exists", "hint: specify it with -config-dir",
 	})
 }
@@ -156,20 +159,20 @@ func TestValidateListen(t *testing.T) {
 	defer l.Close()
 	dir := configDir(t, map[string]string{"a.yaml": goodJobs, "web.yaml": "web:\n  listen:\n    - http://" + l.Addr().String() +
 		"\n    - unix:///does/not/exist/s\n  authToken:\n    fromEnvVar: YACRON2_TEST_UNSET\n"})
-	if v := validateJSON(t, ExitOK, dir); !v.Valid {
+	if v := validateJSON(t, base.ExitOK, dir); !v.Valid {
 		t.Errorf("without -check-listen: %+v", v)
 	}
-	run(t, nil, "validate", "-check-listen", dir).expect(t, ExitFailed, nil,
+	run(t, nil, "validate", "-check-listen", dir).expect(t, base.ExitFailed, nil,
 		[]string{"error: web token", "YACRON2_TEST_UNSET", l.Addr().String(), "address already in use", "/does/not/exist/s", "not valid: 3 errors, 1 warning"})
-	v := validateJSON(t, ExitFailed, "-check-listen", dir)
+	v := validateJSON(t, base.ExitFailed, "-check-listen", dir)
 	assert.False(t, v.Valid, "with -check-listen, the configuration should be invalid")
 	assert.Equal(t, 3, v.Errors, "errors among %v", v.Diagnostics)
 	assert.Len(t, v.Diagnostics, 4, "diagnostics")
 	assert.Empty(t, v.JobSetID, "job-set ID")
 
 	fine := configDir(t, map[string]string{"a.yaml": goodJobs, "web.yaml": "web:\n  listen:\n    - http://127.0.0.1:0\n  authToken: {value: x}\n"})
-	run(t, nil, "validate", "-check-listen", fine).expect(t, ExitOK, []string{"Valid: 1 job"}, nil)
-	run(t, nil, "validate", "-check-listen", configDir(t, map[string]string{"a.yaml": goodJobs})).expect(t, ExitOK, []string{"Valid: 1 job"}, nil)
+	run(t, nil, "validate", "-check-listen", fine).expect(t, base.ExitOK, []string{"Valid: 1 job"}, nil)
+	run(t, nil, "validate", "-check-listen", configDir(t, map[string]string{"a.yaml": goodJobs})).expect(t, base.ExitOK, []string{"Valid: 1 job"}, nil)
 }
 
 func TestValidateBundle(t *testing.T) {
@@ -178,27 +181,27 @@ func TestValidateBundle(t *testing.T) {
 		file, text string
 		code       int
 	}{
-		{"a.yaml", chain, ExitOK},
-		{"a.yaml", "jobs: []", ExitOK},
-		{"a.hcl", "jobs = []", ExitOK},
-		{"a.yaml", goodJobs + "dataDir: /data", ExitFailed},
-		{"a.yaml", "", ExitFailed},
-		{"a.yaml", "jobs:", ExitFailed},
-		{"a.yaml", "defaults: {shell: sh}", ExitFailed},
-		{"a.hcl", "# nothing", ExitFailed},
-		{"a.crontab", "MAILTO=root", ExitFailed},
+		{"a.yaml", chain, base.ExitOK},
+		{"a.yaml", "jobs: []", base.ExitOK},
+		{"a.hcl", "jobs = []", base.ExitOK},
+		{"a.yaml", goodJobs + "dataDir: /data", base.ExitFailed},
+		{"a.yaml", "", base.ExitFailed},
+		{"a.yaml", "jobs:", base.ExitFailed},
+		{"a.yaml", "defaults: {shell: sh}", base.ExitFailed},
+		{"a.hcl", "# nothing", base.ExitFailed},
+		{"a.crontab", "MAILTO=root", base.ExitFailed},
 	} {
 		r := run(t, nil, "validate", "-bundle", "-strict", configDir(t, map[string]string{c.file: c.text}))
 		assert.Equal(t, c.code, r.code, "exit code for %s with %q; stderr: %s", c.file, c.text, r.err)
 	}
-	run(t, nil, "validate", "-bundle").expect(t, ExitMisuse, nil, []string{"one or more directories"})
+	run(t, nil, "validate", "-bundle").expect(t, base.ExitMisuse, nil, []string{"one or more directories"})
 }
 
 func TestCertificatesWithByteOrderMark(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds := func(args ...string) {
 		t.Helper()
-		run(t, nil, args...).requireCode(t, ExitOK)
+		run(t, nil, args...).requireCode(t, base.ExitOK)
 	}
 	saveAsOnWindows := func(names ...string) {
 		for _, name := range names {
@@ -223,7 +226,7 @@ func TestStrictAcceptsJobsBehindALimit(t *testing.T) {
 	for _, name := range "abcdefghijkl" {
 		jobs += "- {name: " + string(name) + ", schedule: '0 1 * * *', command: x}\n"
 	}
-	run(t, nil, "validate", "-strict", "-bundle", jobsDir(t, jobs)).expect(t, ExitFailed, nil, []string{"start at the same instant"})
+	run(t, nil, "validate", "-strict", "-bundle", jobsDir(t, jobs)).expect(t, base.ExitFailed, nil, []string{"start at the same instant"})
 	limited := jobsDir(t, "limits: {db: 3}\ndefaults: {uses: [db]}\n"+jobs)
-	run(t, nil, "validate", "-strict", "-bundle", limited).expect(t, ExitOK, []string{"Valid: 12 jobs"}, nil)
+	run(t, nil, "validate", "-strict", "-bundle", limited).expect(t, base.ExitOK, []string{"Valid: 12 jobs"}, nil)
 }

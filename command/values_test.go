@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -75,10 +76,10 @@ func TestAdvisedRepairUsesTheValuesOfTheStart(t *testing.T) {
   - {name: refund, schedule: manual, command: 'echo $CUSTOMER >>DIR/seen; test -e DIR/fixed', parameters: [{name: CUSTOMER, default: all}]}
   - {name: mail, after: refund, command: exit 0}
 `)
-			w.run(start+" refund -set CUSTOMER=4711").requireCode(t, ExitOK)
+			w.run(start+" refund -set CUSTOMER=4711").requireCode(t, base.ExitOK)
 			advice := w.await("status", "cause is fixed: yacron2 (.*)")[1]
 			w.touch("fixed")
-			w.answer("yes\n", advice).requireCode(t, ExitOK)
+			w.answer("yes\n", advice).requireCode(t, base.ExitOK)
 			w.await("job history "+repaired, " 1 success")
 			assert.Equal(t, []string{"4711", "4711"}, w.words("seen"), "values of the start and of %q", advice)
 		})
@@ -90,9 +91,9 @@ func TestOnlyAFailedRoundHoldsUpSteps(t *testing.T) {
   - {name: export, schedule: manual, command: exit 1}
   - {name: upload, after: export, command: exit 0}
 `)
-	w.run("job run export").requireCode(t, ExitOK)
+	w.run("job run export").requireCode(t, base.ExitOK)
 	assert.NotContains(t, w.await("status", "failing +export\n.*")[0], "holds up", "after a run outside of a round")
-	w.run("chain run export").requireCode(t, ExitOK)
+	w.run("chain run export").requireCode(t, base.ExitOK)
 	w.await("status", "holds up upload")
 }
 
@@ -101,10 +102,10 @@ func TestStartWithoutARequiredParameterIsRefused(t *testing.T) {
   - {name: resend, schedule: manual, command: exit 0, parameters: [{name: CUSTOMER, pattern: "[0-9]+", required: true}]}
   - {name: mail, after: resend, command: exit 0}
 `)
-	w.run("job run resend").expect(t, ExitFailed, nil, []string{"CUSTOMER is required"})
-	w.run("chain run resend").expect(t, ExitFailed, nil, []string{"CUSTOMER is required"})
-	w.run("job history resend").expect(t, ExitOK, []string{"no finished runs"}, nil)
-	w.run("job show resend").expect(t, ExitOK, []string{"Parameter  CUSTOMER (required)\n"}, nil)
+	w.run("job run resend").expect(t, base.ExitFailed, nil, []string{"CUSTOMER is required"})
+	w.run("chain run resend").expect(t, base.ExitFailed, nil, []string{"CUSTOMER is required"})
+	w.run("job history resend").expect(t, base.ExitOK, []string{"no finished runs"}, nil)
+	w.run("job show resend").expect(t, base.ExitOK, []string{"Parameter  CUSTOMER (required)\n"}, nil)
 }
 
 func TestChainRetryDividesItsValues(t *testing.T) {
@@ -113,13 +114,13 @@ func TestChainRetryDividesItsValues(t *testing.T) {
   - {name: b, schedule: manual, command: 'echo $B >>DIR/b; test -e DIR/fixed', parameters: [{name: B}]}
   - {name: last, after: [a, b], command: exit 0, parameters: [{name: LATER}]}
 `)
-	w.run("chain run a -set A=1 -set API_TOKEN=first-secret -set B=2").requireCode(t, ExitOK)
+	w.run("chain run a -set A=1 -set API_TOKEN=first-secret -set B=2").requireCode(t, base.ExitOK)
 	w.await("chain show a", `(?s)\na +failed.*\nb +failed.*\na +API_TOKEN +set, but not recorded +-\n`)
 	w.touch("fixed")
 
-	w.run("chain retry a").expect(t, ExitFailed, nil, []string{"a was started with a value for API_TOKEN", "-set API_TOKEN=VALUE"})
-	w.run("chain retry a -set API_TOKEN=x -set LATER=1").expect(t, ExitFailed, nil, []string{"LATER is not a parameter of a or b"})
-	w.run("chain retry a -set API_TOKEN=second-secret -set B=3").expect(t, ExitOK, []string{"Started a", "Started b"}, []string{"a keeps -set A=1 from"})
+	w.run("chain retry a").expect(t, base.ExitFailed, nil, []string{"a was started with a value for API_TOKEN", "-set API_TOKEN=VALUE"})
+	w.run("chain retry a -set API_TOKEN=x -set LATER=1").expect(t, base.ExitFailed, nil, []string{"LATER is not a parameter of a or b"})
+	w.run("chain retry a -set API_TOKEN=second-secret -set B=3").expect(t, base.ExitOK, []string{"Started a", "Started b"}, []string{"a keeps -set A=1 from"})
 	w.await("chain show a", "State +succeeded")
 	assert.Equal(t, []string{"1", "first-secret", "1", "second-secret"}, w.words("a"), "values of a")
 	assert.Equal(t, []string{"2", "3"}, w.words("b"), "values of b")
@@ -127,13 +128,13 @@ func TestChainRetryDividesItsValues(t *testing.T) {
 
 func TestChainRetryAsksForUnknownValues(t *testing.T) {
 	failed := &api.Run{Outcome: api.OutcomeFailure, Values: &api.Values{Unknown: []string{"CUSTOMER"}}}
-	env := map[string]string{EnvAddress: serve(t, map[string]any{
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/jobs/a":       api.Job{Name: "a", Parameters: []api.Parameter{{Name: "CUSTOMER", Default: "all"}}},
 		"/jobs/a/chain": api.Chain{Firing: api.At(noon), Steps: []api.Step{{Name: "a", State: api.StepFailed, Run: failed}}},
 		"/jobs/a/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted},
 	})}
-	run(t, env, "chain", "retry", "a").expect(t, ExitFailed, nil, []string{"-set CUSTOMER=VALUE"})
-	run(t, env, "chain", "retry", "a", "-set", "CUSTOMER=4711").expect(t, ExitOK, []string{"Started a"}, nil)
+	run(t, env, "chain", "retry", "a").expect(t, base.ExitFailed, nil, []string{"-set CUSTOMER=VALUE"})
+	run(t, env, "chain", "retry", "a", "-set", "CUSTOMER=4711").expect(t, base.ExitOK, []string{"Started a"}, nil)
 }
 
 func TestReportHasTheValuesOfItsRun(t *testing.T) {
@@ -151,7 +152,7 @@ func TestReportHasTheValuesOfItsRun(t *testing.T) {
     parameters: [{name: ROWS, from: load}]
     onSuccess: {report: {webhook: {url: {value: "`+receiver.URL+`"}, body: "{{ values.ROWS }} rows"}}}
 `)
-	w.run("chain run load").requireCode(t, ExitOK)
+	w.run("chain run load").requireCode(t, base.ExitOK)
 	testutil.Await(t, "the report", func() bool { return len(bodies) > 0 })
 	assert.Equal(t, "{{ 6*7 }} rows", <-bodies, "body")
 }
@@ -166,9 +167,9 @@ func TestApproverSeesTheValuesThatStepsWillGet(t *testing.T) {
     parameters: [{name: VERSION, from: build}, {name: ZONE, from: build, default: all}, {name: API_TOKEN, default: hidden-default}]
   - {name: check, after: deploy, command: exit 0, parameters: [{name: URL, from: deploy}]}
 `)
-	w.run("chain run build").requireCode(t, ExitOK)
+	w.run("chain run build").requireCode(t, base.ExitOK)
 	w.await("chain show build", "WAITING FOR APPROVAL")
-	w.run("chain show build").expect(t, ExitOK, []string{`
+	w.run("chain show build").expect(t, base.ExitOK, []string{`
 JOB     NAME       SOURCE                 VALUE
 build   VERSION    -                      1.4 (default)
 deploy  VERSION    from build, required   1.4 (default of build)
@@ -176,11 +177,6 @@ deploy  ZONE       from build             all (default)
 deploy  API_TOKEN  -                      *** (default)
 check   URL        from deploy, required  (not known yet)
 `}, nil)
-}
-
-func TestRoundShowsTheValuesOfRemovedParameters(t *testing.T) {
-	step := api.Step{Name: "deploy", Run: &api.Run{Values: &api.Values{Received: map[string]string{"VERSION": "1.4"}}}}
-	assert.Equal(t, [][]string{{"deploy", "VERSION", "received", "1.4"}}, StepValueRows([]api.Step{step}))
 }
 
 func TestRoundShowsItsValuesAsText(t *testing.T) {
@@ -199,7 +195,7 @@ func TestRoundShowsItsValuesAsText(t *testing.T) {
 	start := w.run("chain run load -set REGION=eu")
 	assert.Equal(t, "warning: tidy uses its default for REGION: add from to that parameter to pass the value on\n", start.err, "warnings")
 	w.await("chain show load", "State +succeeded")
-	w.run("chain show load").expect(t, ExitOK, []string{`
+	w.run("chain show load").expect(t, base.ExitOK, []string{`
 JOB       NAME    SOURCE               VALUE
 load      REGION  set                  eu
 load      ROWS    written              =1+\x1b[1m
@@ -208,5 +204,5 @@ announce  REGION  from load            eu
 announce  NOTE    from load            "" (default)
 tidy      REGION  -                    "" (default)
 `}, nil)
-	w.run("job show announce").expect(t, ExitOK, []string{"ROWS (from load, required)\n", "Values     REGION=eu (received)\n", `ROWS==1+\x1b[1m (received)`}, nil)
+	w.run("job show announce").expect(t, base.ExitOK, []string{"ROWS (from load, required)\n", "Values     REGION=eu (received)\n", `ROWS==1+\x1b[1m (received)`}, nil)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -13,7 +14,7 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	apply := func(note, keys string) {
 		t.Helper()
 		dir := jobsDir(t, "jobs: [{name: j, schedule: manual, parameters: [{name: CODE, default: '0'}], "+keys+"}]")
-		runApply(env, "", "-auto-approve", "-key", key, "-m", note, dir).expect(t, ExitOK, []string{"Applied"}, nil)
+		runApply(env, "", "-auto-approve", "-key", key, "-m", note, dir).expect(t, base.ExitOK, []string{"Applied"}, nil)
 	}
 	whyAfterRun := func(options ...string) result {
 		run(t, env, append([]string{"job", "run", "-wait", "j"}, options...)...)
@@ -21,7 +22,7 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	}
 	blamesNone := func(why result) {
 		t.Helper()
-		if why.code != ExitOK || strings.Contains(why.out, "ever since") {
+		if why.code != base.ExitOK || strings.Contains(why.out, "ever since") {
 			t.Errorf("got %+v, want no version", why)
 		}
 	}
@@ -31,9 +32,9 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	apply("harmless", "command: exit $CODE, description: text")
 	apply("breaks it", "command: exit 1")
 	blamed := []string{"ever since version 3 changed its command", "ann applied that", "breaks it"}
-	whyAfterRun().expect(t, ExitOK, blamed, nil)
+	whyAfterRun().expect(t, base.ExitOK, blamed, nil)
 	apply("does not help", "command: exit 2")
-	whyAfterRun().expect(t, ExitOK, blamed, nil)
+	whyAfterRun().expect(t, base.ExitOK, blamed, nil)
 
 	apply("repairs it", "command: exit $CODE")
 	blamesNone(whyAfterRun())

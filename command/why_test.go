@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 func someReasons() api.Why {
@@ -45,7 +46,7 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 	} {
 		address := serve(t, map[string]any{"/jobs/backup/why": api.Why{Name: "backup", Node: "yacron-a", Now: &test.now}})
 		r := run(t, nil, "why", "-address", address, "backup")
-		r.expect(t, ExitOK, []string{test.now.Reason}, nil)
+		r.expect(t, base.ExitOK, []string{test.now.Reason}, nil)
 		if next := strings.Contains(r.out, ": yacron2 members\n"); next != test.next {
 			t.Errorf("%s, %s: members is named: %v", test.now.Action, test.now.Code, next)
 		}
@@ -55,7 +56,7 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 // serveWhy answers like a member of a cluster.
 func serveWhy(t *testing.T, why api.Why, results ...api.FiringResult) map[string]string {
 	t.Helper()
-	return map[string]string{EnvAddress: serve(t, map[string]any{
+	return map[string]string{base.EnvAddress: serve(t, map[string]any{
 		"/cluster": threeNodes(), "/jobs/backup/why": why, "/jobs/backup/firings": api.FiringResults{Results: results},
 	})}
 }
@@ -67,7 +68,7 @@ func TestWhyIsTheFinalAnswer(t *testing.T) {
     schedule: "43 7 * * *"
     timezone: Asia/Tokyo
     command: 'test -e DIR/broken || exit 0; seq 12 >&2; echo error at 2026-01-01 00:00:00Z >&2; exit 1'`)
-	w.run("run backup -wait -at 2026-02-09").requireCode(t, ExitOK)
+	w.run("run backup -wait -at 2026-02-09").requireCode(t, base.ExitOK)
 	w.touch("broken")
 	for _, day := range []string{"10", "11", "12"} {
 		w.run("run backup -wait -at 2026-02-"+day).requireCode(t, 1)
@@ -78,16 +79,16 @@ func TestWhyIsTheFinalAnswer(t *testing.T) {
 	}
 	golden(t, "job/why-failing.txt", answer)
 
-	w.run("status").expect(t, ExitFailed, []string{
+	w.run("status").expect(t, base.ExitFailed, []string{
 		"Some jobs have problems.\n\nJobs  1 job, 1 failing\n",
 		"failing  backup\n  now: exited with code 1; 3 firings undone since 2026-02-10 07:43:00+09:00\n  error at 2026-01-01 00:00:00Z\n",
 	}, nil)
 	run(t, w.env, "why", "backup", "-at", "2026-02-11 07:43:00+09:00").
-		expect(t, ExitOK, []string{"backup failed", "yacron2 repair backup -from 2026-02-10T22:43:00Z -to 2026-02-10T22:43:00Z\n"}, nil)
+		expect(t, base.ExitOK, []string{"backup failed", "yacron2 repair backup -from 2026-02-10T22:43:00Z -to 2026-02-10T22:43:00Z\n"}, nil)
 }
 
 func TestWhyPrintsTheRecordsOfAnOlderAgentUnmerged(t *testing.T) {
-	env := map[string]string{EnvAddress: serve(t, map[string]any{"/jobs/backup/why": someReasons()})}
+	env := map[string]string{base.EnvAddress: serve(t, map[string]any{"/jobs/backup/why": someReasons()})}
 	golden(t, "job/why-verbose.txt", run(t, env, "why", "backup").out)
 
 	var back api.Why
@@ -99,7 +100,7 @@ func TestWhyPrintsTheRecordsOfAnOlderAgentUnmerged(t *testing.T) {
 func TestWhyAcceptsTheTimesThatCommandsPrint(t *testing.T) {
 	env := serveWhy(t, api.Why{Name: "backup"})
 	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01 12:00:00+01:00", "2026-03-01 11:00:00Z"} {
-		run(t, env, "why", "backup", "-at", instant).expect(t, ExitOK, []string{"this node has no record of a firing at 2026-03-01 11:00:00Z"}, nil)
+		run(t, env, "why", "backup", "-at", instant).expect(t, base.ExitOK, []string{"this node has no record of a firing at 2026-03-01 11:00:00Z"}, nil)
 	}
 }
 
@@ -122,7 +123,7 @@ func TestWhyLeadsWithTheHostThatFails(t *testing.T) {
 	failing := api.Condition{Kind: api.ConditionFailing, RunID: "f", Node: "b", Detail: "on b: timed out; also on d"}
 	why := api.Why{Name: "backup", Health: &api.JobHealth{Conditions: []api.Condition{failing}}}
 	r := run(t, serveWhy(t, why, firingWith(failure), firingWith(success)), "why", "backup")
-	r.expect(t, ExitOK, []string{"backup failed on b: timed out\n", "Failing  also on d\n", "success  c\n"}, nil)
+	r.expect(t, base.ExitOK, []string{"backup failed on b: timed out\n", "Failing  also on d\n", "success  c\n"}, nil)
 }
 
 func TestWhyLeadsWithARunWhoseNodeDoesNotAnswer(t *testing.T) {
@@ -130,7 +131,7 @@ func TestWhyLeadsWithARunWhoseNodeDoesNotAnswer(t *testing.T) {
 		return api.FiringResult{Result: api.RecordRunning, Node: node, Running: []api.RunningRun{{ID: "on " + node}}}
 	}
 	why := api.Why{Name: "backup", Health: &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionFailing, RunID: "on b"}}}}
-	run(t, serveWhy(t, why, running("b"), running("c")), "why", "backup").expect(t, ExitOK, []string{"backup is running on b"}, nil)
+	run(t, serveWhy(t, why, running("b"), running("c")), "why", "backup").expect(t, base.ExitOK, []string{"backup is running on b"}, nil)
 }
 
 func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
@@ -138,12 +139,12 @@ func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
 	running := api.FiringResult{Result: api.RecordRunning, Node: "c", Running: []api.RunningRun{{ID: "running", StartedAt: api.At(noon)}}}
 	why := api.Why{Placements: map[string]string{"ended": "moved from a", "running": "moved from b"}}
 	r := run(t, serveWhy(t, why, ended, running), "why", "backup")
-	r.expect(t, ExitOK, []string{"timed out; moved from a", "on c: since 2026-03-01 12:00:00Z; moved from b"}, nil)
+	r.expect(t, base.ExitOK, []string{"timed out; moved from a", "on c: since 2026-03-01 12:00:00Z; moved from b"}, nil)
 }
 
 func TestFormerNameLeadsToThePresentName(t *testing.T) {
 	address := serve(t, map[string]any{"/job-groups": api.GroupedJobs{Jobs: []api.Job{{Name: "web-warm", FormerNames: []string{"cache", "warm"}}}}})
-	run(t, nil, "job", "show", "warm", "-address", address).expect(t, ExitFailed, nil, []string{`the job "warm" was renamed to "web-warm"`})
+	run(t, nil, "job", "show", "warm", "-address", address).expect(t, base.ExitFailed, nil, []string{`the job "warm" was renamed to "web-warm"`})
 }
 
 func TestWhyOfAFiringInTheBacklog(t *testing.T) {
@@ -151,18 +152,18 @@ func TestWhyOfAFiringInTheBacklog(t *testing.T) {
 	why := api.Why{Name: "backup", Node: "yacron-a", Owed: &api.Owed{Count: 2, First: api.At(first), Last: api.At(first.Add(time.Hour))}}
 	address := serve(t, map[string]any{"/jobs/backup/why": why})
 	for hour, want := range map[string]string{"08": "no record", "09": "not caught up", "10": "not caught up", "11": "no record"} {
-		run(t, nil, "why", "backup", "-at", "2026-03-01T"+hour+":00:00Z", "-address", address).expect(t, ExitOK, []string{want}, nil)
+		run(t, nil, "why", "backup", "-at", "2026-03-01T"+hour+":00:00Z", "-address", address).expect(t, base.ExitOK, []string{want}, nil)
 	}
 }
 
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
-	run(t, nil, "why", "new", "-address", address).expect(t, ExitOK, []string{"the job has not run or been due yet\n"}, nil)
+	run(t, nil, "why", "new", "-address", address).expect(t, base.ExitOK, []string{"the job has not run or been due yet\n"}, nil)
 	run(t, nil, "why", "feeed", "-address", address).
-		expect(t, ExitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 jobs"})
-	run(t, nil, "why").expect(t, ExitMisuse, nil, []string{"a job name is required"})
-	run(t, nil, "why", "a", "b").expect(t, ExitMisuse, nil, []string{`unexpected argument "b"`})
-	run(t, nil, "why", "a", "-at=now").expect(t, ExitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
+		expect(t, base.ExitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 jobs"})
+	run(t, nil, "why").expect(t, base.ExitMisuse, nil, []string{"a job name is required"})
+	run(t, nil, "why", "a", "b").expect(t, base.ExitMisuse, nil, []string{`unexpected argument "b"`})
+	run(t, nil, "why", "a", "-at=now").expect(t, base.ExitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
 }
 
 // firingWith returns the result that an agent reports for a firing with one run.

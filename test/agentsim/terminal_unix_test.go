@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/command"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -51,7 +52,7 @@ func newTerminal(t *testing.T) *terminal {
 	go func() {
 		for line := range term.lines {
 			var output testutil.Buffer
-			code := command.Run(strings.Fields(line)[1:], command.Env{
+			code := command.Run(strings.Fields(line)[1:], base.Env{
 				Stdin: strings.NewReader("yes\n"), Stdout: &output, Stderr: &output, Now: term.now,
 				Getenv: func(name string) string { return variables[name] }, Terminal: func(io.Writer) bool { return false },
 			})
