@@ -1,0 +1,2 @@
+// Package access implements the commands that give access to an agent: "token", "tls" and "dashboard".
+package access
