@@ -14,8 +14,7 @@ func (p *planner) addRequestedWork(q Request) *Round {
 		requestedAt = p.state.Repeats.nextTime(p.in.Now)
 	}
 	for _, w := range p.workToRepeat(q) {
-		displacesOwnWork := IsTrial(q.ID) && w.Phase == Waiting && !IsTrial(w.Request)
-		if displacesOwnWork || p.isRunning(p.state.Rounds.At(q.Firing), w) {
+		if p.displacesOwnWork(q, w) || p.isRunning(p.state.Rounds.At(q.Firing), w) {
 			return nil
 		}
 		requestedAt = max(requestedAt, w.RequestedAt+1) // This time orders the repeats, so it must increase even if clocks differ.
@@ -37,6 +36,18 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	}
 	p.chain.moveRequestedWorkLast(r, q.ID)
 	return r
+}
+
+// displacesOwnWork reports whether a request is a trial that would replace waiting work of the round itself. A step does not
+// count if the failure of the requested job is going to block it anyway.
+func (p *planner) displacesOwnWork(q Request, w *Work) bool {
+	if !IsTrial(q.ID) || w.Phase != Waiting || IsTrial(w.Request) {
+		return false
+	}
+	r := p.state.Rounds.At(q.Firing)
+	requested, step := r.Of(q.Job), p.chain.jobOf(r, w)
+	hasFailed := requested != nil && requested.Phase == Settled && requested.Result != Succeeded
+	return !hasFailed || w.isRetry() || step == nil || step.AllDone
 }
 
 // workToRepeat returns the existing work that a request would replace, including the work of dependent steps.
