@@ -26,6 +26,7 @@ const (
 	ConditionPaused    = "paused"     // a pause keeps the job from running
 	ConditionNodePause = "node-pause" // some nodes have paused the job, and another one runs it
 	ConditionWaiting   = "waiting"    // the job polls, and has found nothing yet
+	ConditionSkipped   = "skipped"    // the job's condition has skipped its last ten firings
 	ConditionBlocked   = "blocked"    // a step does not run, because an earlier job has a problem
 
 	// ConditionLongRunning is a problem, but does not change the exit code of "yacron2 status": the run may be a service.
@@ -49,6 +50,8 @@ const (
 	CodeUnaccounted   = "unaccounted"    // a firing has neither a record nor a reason to wait
 	CodeNoSuccess     = "no-success"     // the job has not succeeded within the grace period of a firing
 	CodeLongRun       = "long-run"       // a run is still in progress one grace period after its start
+	CodeCleanup       = "cleanup"        // the job's newest cleanup has failed, or has not run
+	CodeSkipped       = "skipped"        // the job's condition has skipped it for longer than its alertAfter
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 
@@ -92,7 +95,8 @@ type Condition struct {
 	RunID  string   `json:"run_id,omitempty"` // the run that caused the problem
 	Blocks []string `json:"blocks,omitempty"` // the nearest 20 steps that need the job's success
 
-	Silenced bool `json:"silenced,omitempty"` // silences cover the problem on all affected nodes
+	Silenced bool    `json:"silenced,omitempty"` // silences cover the problem on all affected nodes
+	AlertAt  Instant `json:"alert_at,omitzero"`  // as in OpenProblem
 
 	// Group is as in OpenProblem. It is absent if the condition covers hosts with different errors.
 	Group string `json:"group,omitempty"`

@@ -170,6 +170,8 @@ const (
 	OutcomeLost = "lost"
 	// OutcomeNotYet marks an attempt of a job with "poll" that has found nothing, and after which the job is polled again.
 	OutcomeNotYet = "not-yet"
+	// OutcomeSkipped marks a run whose condition, the key "if", has said that there is nothing to do.
+	OutcomeSkipped = "skipped"
 )
 
 // Run is one finished run.
@@ -205,6 +207,8 @@ type Run struct {
 	Values *Values `json:"values,omitempty"`
 	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling.
 	PollUntil Instant `json:"poll_until,omitzero"`
+	// CleanupFailure says why the key "finally" has failed or has not run. It does not affect Outcome.
+	CleanupFailure string `json:"cleanup_failure,omitempty"`
 	// Trial is set if the run had values other than those of its firing, or is a step that such a run has started. A trial
 	// does not count as the job's result.
 	Trial bool `json:"trial,omitempty"`
@@ -242,7 +246,7 @@ type Missed struct {
 // Runs is the response to GET /jobs/{name}/runs.
 type Runs struct {
 	Name  string `json:"name"`
-	Runs  []Run  `json:"runs"` // 50 at most, oldest first, and then the newest poll of each firing without a result
+	Runs  []Run  `json:"runs"` // 50 at most, oldest first, and then the newest poll of each firing without a result, or a skipped run after them
 	Stats Stats  `json:"stats"`
 	// Missed is absent if nothing was missed.
 	Missed []Missed `json:"missed,omitempty"`
@@ -279,9 +283,9 @@ type Stats struct {
 	LastDuration *float64 `json:"last_duration"`
 }
 
-// StatsOf sums up runs, oldest first. Polls do not count.
+// StatsOf sums up runs, oldest first. Polls and skipped runs do not count.
 func StatsOf(runs []Run) Stats {
-	runs = slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.PollUntil.IsZero() })
+	runs = slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.PollUntil.IsZero() || r.Outcome == OutcomeSkipped })
 	s := Stats{Total: len(runs)}
 	var sum, lowest, highest float64
 	timed := 0

@@ -40,6 +40,9 @@ type OpenProblem struct {
 	Tolerated    bool `json:"tolerated,omitempty"`     // the failures are within sla.maxConsecutiveFailures
 	Drained      bool `json:"drained,omitempty"`       // the firing was missed while its node was drained
 	Silenced     bool `json:"silenced,omitempty"`      // a Silence covers the problem
+
+	// AlertAt is when the problem will be sent. It is present only while the job's alertAfter holds the problem back.
+	AlertAt Instant `json:"alert_at,omitzero"`
 }
 
 // Problems returns the open problems on all nodes, optionally filtered by kind.

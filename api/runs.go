@@ -32,7 +32,7 @@ type RunRecord struct {
 type RunQuery struct {
 	Job      string // a pattern, in which * stands for any text
 	Node     string
-	Status   []string  // success, failure, cancelled, lost, not-yet or missed
+	Status   []string  // success, failure, cancelled, lost, not-yet, skipped or missed
 	Trigger  []string  // see Run.Trigger; missed firings have none
 	From, To time.Time // From <= RunRecord.Time < To
 

@@ -17,6 +17,8 @@ type Entry struct {
 	EndedAt     Time
 	// NoRetry is set if the run failed in a way that makes a retry pointless, or if a person has cancelled the run.
 	NoRetry bool `json:",omitempty"`
+	// Unmet is set if the job's condition has skipped the run.
+	Unmet bool `json:",omitempty"`
 	// ContactLimit comes from the job definition with which the run started.
 	ContactLimit ContactLimit `json:",omitzero"`
 
@@ -37,6 +39,9 @@ func (p *planner) reportOwnRuns() {
 		case entry != nil:
 			w.Finish(entry.Result, entry.EndedAt)
 			w.NoRetry = w.NoRetry || entry.NoRetry
+			if entry.Unmet {
+				p.markUnmet(r, w)
+			}
 		case p.mayReturnGrant(r, w):
 			p.returnGrant(r, w)
 		default:

@@ -70,6 +70,7 @@ const (
 	JobMissing                       // This node had the job, but the node that decided at the time did not.
 	Released                         // The holder lost the majority before it could use the grant.
 	Moved                            // An edit moved the firing to a different day; see Movable.
+	Unmet                            // The job's condition has said that there is nothing to do.
 )
 
 // isDelivered reports whether the outcome has reached the history, and so may leave the outbox.

@@ -18,6 +18,7 @@ type Release struct {
 	// Result is set if the run is over, but has left no record that proves its end. The Release then covers all claims.
 	// It is Lost if a user has given up the run, or if the holder has restarted and its journal lacks the run.
 	Result Result `json:",omitempty"`
+	Unmet  bool   `json:",omitempty"` // See Entry.Unmet.
 	// If Result is not set, the holder has not used, and will never use, its grants up to Token and
 	// its tickets up to Due. It may still claim the run again, with higher values.
 	Token uint64 `json:",omitempty"`
@@ -34,6 +35,7 @@ func (f JobFacts) releaseOf(run Run, h Holder) (all Release) {
 	for _, r := range f.Releases {
 		if r.Run == run && r.Holder == h {
 			all.Result, all.Token, all.Due = max(all.Result, r.Result), max(all.Token, r.Token), max(all.Due, r.Due)
+			all.Unmet = all.Unmet || r.Unmet
 		}
 	}
 	return all
@@ -50,6 +52,9 @@ func (p *planner) acceptRelease(r *Round, w *Work) {
 		p.endRunOfGoneHolder(r, w)
 	case release.Result != 0:
 		w.Finish(release.Result, p.in.Now)
+		if release.Unmet {
+			p.markUnmet(r, w)
+		}
 	case release.Token == 0 || w.Token > release.Token:
 	case w.Kind == Manual: // The caller was told that the start is not confirmed.
 		w.returnGrant()
@@ -90,7 +95,7 @@ func (l *Loop) releaseGrants(t *trackedChain) {
 		e := t.journal[run]
 		hasRecord := e.Result == Succeeded || e.Result == Failed || e.Result == Lost
 		if !hasRecord && !e.released && l.clock.Wall-e.EndedAt >= releaseAfter {
-			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Result: e.Result})
+			l.out.Release = append(l.out.Release, Release{Run: run, Holder: l.agent.Holder, Result: e.Result, Unmet: e.Unmet})
 			e.released = true
 		}
 	}

@@ -74,9 +74,10 @@ func (rs Repeats) join(i int) Repeats {
 	return slices.Replace(rs, i, i+2, both)
 }
 
-// noteEnd sets Repeat.LeftNoRun if work that a person has requested ends without a grant, or is replaced.
+// noteEnd sets Repeat.LeftNoRun if work that a person has requested ends without a grant, is replaced, or is skipped by its
+// condition.
 func (rs Repeats) noteEnd(w *Work) {
-	leavesNoRun := w.isStartedByPerson() && !w.isRetry() && (!w.WasGranted || w.Cause == Superseded)
+	leavesNoRun := w.isStartedByPerson() && !w.isRetry() && (!w.WasGranted || w.Cause == Superseded || w.Cause == Unmet)
 	for i := range rs {
 		if leavesNoRun && rs[i].At == w.RequestedAt {
 			rs[i].LeftNoRun = true

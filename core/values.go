@@ -88,7 +88,7 @@ func (c *Chain) hasFormerJob(r *Round) bool {
 // when the round was reopened, or a different lane has started the job.
 func (w *Work) mayHaveRunUnseen() bool {
 	isPresumed := w.Result.provesNoStart() && w.Cause == NoTrace
-	startedInOtherLane := w.Result == Skipped && w.WasGranted
+	startedInOtherLane := w.Result == Skipped && w.WasGranted && w.Cause != Unmet
 	return isPresumed || startedInOtherLane
 }
 

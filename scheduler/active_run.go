@@ -76,6 +76,8 @@ type activeRun struct {
 	files       *jobfiles.Copy   // files is nil if the job has none, and for an adopted run.
 	releaseCopy func()           // See releaseFiles.
 	container   *container.Run   // container is nil unless the run is in a container. It is set before process.
+	parts       *runParts        // parts is nil if the run has only a command.
+	isAdopted   bool             // An earlier agent has started the run.
 	// startedWith is the environment of an adopted process or of a Trial. It is searched for secrets to mask.
 	startedWith []string
 
@@ -87,7 +89,7 @@ type activeRun struct {
 	limit   core.ContactLimit // See core.Entry.ContactLimit.
 	until   core.Time         // See core.Start.NotAfter.
 
-	process Process        // process is nil until the process has been started.
+	process Process        // process is nil until the first part has been started, and changes with each part.
 	output  *output.Writer // output is set before process. It is nil if the output is not stored.
 	begun   chan struct{}  // begun is closed when process is set, or when it is certain to stay nil.
 	done    chan struct{}  // done is closed when the run has been recorded and removed.

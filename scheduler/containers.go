@@ -19,17 +19,21 @@ const (
 	leaveUnconfirmedAfter = 30 * time.Second
 )
 
-// enterContainer changes spec so that it runs the job in its container, if the job has one. mu is not held.
-func (active *activeRun) enterContainer(runs *container.Runs, spec *run.Spec) {
-	if active.job.InContainer() && spec.Refusal == "" {
-		attempt := container.Attempt{ID: active.record.ID, Job: active.job, Files: active.files, Values: active.record.OutputFile}
-		active.container = runs.Prepare(attempt, spec)
+// enterContainer changes spec so that it runs the current part in the job's container. It returns nil if the job has none, or if
+// the part cannot start. mu is not held.
+func (active *activeRun) enterContainer(runs *container.Runs, spec *run.Spec) *container.Run {
+	if !active.job.InContainer() || spec.Refusal != "" {
+		return nil
 	}
+	part := active.part()
+	return runs.Prepare(container.Attempt{
+		ID: active.record.ID, Part: part, Job: active.job.ForPart(part), Files: active.files, Values: active.record.OutputFile,
+	}, spec)
 }
 
 // releaseContainer cleans up after a run in a container, once the run's record would survive a crash. mu is not held.
 func (s *supervisor) releaseContainer(active *activeRun) {
-	if active.container != nil {
+	if active.container != nil || active.job.InContainer() {
 		s.history.AwaitWAL()
 		s.containers.Release(active.record.ID)
 	}

@@ -16,7 +16,7 @@
 //	recorder      adds the records that package outcome builds to the history   recorder*.go
 //	ticker        records why this node does not start a firing that is due     tick.go
 //	requests      passes user requests to the loop                              requests.go
-//	supervisor    starts all processes, and keeps the journal of granted runs   launch.go, finish.go, journal.go
+//	supervisor    starts all processes, and keeps the journal of granted runs   launch.go, run_parts.go, finish.go, journal.go
 //	manualStarts  validates manual starts and backfills                         manual*.go, evidence.go
 //	reboots       decides which node runs an @reboot job                        reboot.go
 //	stores        connects the loop to the store of each core.Lane              stores*.go

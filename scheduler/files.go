@@ -17,9 +17,10 @@ func filesNeeded(jobs []*jobspec.Job) (needs []jobfiles.Need) {
 
 // acquireFiles gives a run the copy of its job's files. After an error, the run fails without starting. mu is not held.
 func (active *activeRun) acquireFiles(copies *jobfiles.Copies) {
-	if active.job.Files == nil || active.valueError != "" {
+	if active.job.Files == nil || active.files != nil || active.valueError != "" {
 		return
 	}
+	active.releaseFiles() // An adopted run holds the copies of the earlier agent.
 	var err error
 	if active.files, active.releaseCopy, err = copies.Acquire(active.job.FilesNeeded()); err != nil {
 		active.valueError = err.Error()

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
@@ -17,21 +18,16 @@ import (
 
 // finish waits for the end of a run, records it, and tells the loop. mu is not held.
 func (s *supervisor) finish(active *activeRun) {
-	if s.handedOver(active) {
+	end, ok := active.complete(s)
+	if !ok {
 		return
 	}
-	var result run.Result
-	if active.process != nil { // A run without a process was cancelled before it started.
-		<-active.process.Done()
-		result = active.process.Result()
-	}
-	record := active.outcome(result, s.now())
+	record, result := end.record, end.result
 	if record != nil && record.Outcome == history.Success {
 		s.awaitBurst(active)
 	}
-	active.collectValues(record)
 	active.releaseFiles()
-	active.output.Finish(record == nil || record.Outcome == history.Success || record.Code == history.NotReady && record.IsPoll())
+	active.output.Finish(record == nil || isRoutine(record))
 	environ := active.reportedEnvironment(s.runHost())
 	if s.cfg.BeforeEnd != nil {
 		s.cfg.BeforeEnd(active.job.Name)
@@ -40,10 +36,14 @@ func (s *supervisor) finish(active *activeRun) {
 	s.mu.Lock()
 	event, ending := active.event(RunReplaced, s.now()), core.Cancelled
 	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, active.tracked.chained()
-	if record == nil {
+	switch {
+	case record == nil:
 		s.outcomes.logHistoryError(active.job, s.history.DropStarted(active.record.ID))
 		s.outcomes.replacedHere(active.run, millis(active.record.RepeatedAt))
-	} else {
+	case record.Outcome == history.Skipped: // The owner records what this means for the firing.
+		event.Kind, ending = RunFinished, core.Skipped
+		s.outcomes.logHistoryError(active.job, s.history.AddRun(*record))
+	default:
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
 		if active.noRetry.Load() || active.pollWasReplaced(result) || isFinalAttempt(active.job, record, event.Chained) {
 			s.preventRetry(active)
@@ -59,6 +59,7 @@ func (s *supervisor) finish(active *activeRun) {
 			s.plan.keep(active.tracked)
 		}
 	}
+	s.forgetParts(active)
 	if active.process != nil && active.tracked.job != nil {
 		s.logs.keep(active.tracked, active.record.ID, active.process.Log())
 	}
@@ -70,12 +71,36 @@ func (s *supervisor) finish(active *activeRun) {
 	s.releaseContainer(active)
 }
 
-// ended tells the journal and the loop how a run has ended.
+// isRoutine reports whether nobody is likely to need the output of a run.
+func isRoutine(r *history.Run) bool {
+	hasNoFailure := r.Outcome == history.Success || r.Outcome == history.Skipped || r.Code == history.NotReady && r.IsPoll()
+	return hasNoFailure && r.CleanupFailure() == ""
+}
+
+// ended tells the journal and the loop how a run has ended. The result is core.Skipped if its condition has skipped it.
 func (s *supervisor) ended(active *activeRun, result core.Result, at time.Time) {
-	if active.run.Chain != "" {
-		s.rewrite(active, result, millis(at))
+	if active.run.Chain == "" {
+		return
+	}
+	s.rewrite(active, result, millis(at))
+	if result == core.Skipped {
+		s.loop.ConditionUnmet(active.run, millis(at))
+	} else {
 		s.loop.Ended(active.run, result, millis(at))
 	}
+}
+
+// finalRecord returns a copy of the run's record without the fields that only a run in progress has.
+func (active *activeRun) finalRecord() *history.Run {
+	record := new(active.record)
+	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
+	record.OutputFile, record.InCondition = "", false
+	return record
+}
+
+// keepOutput adds the end of the run's output to a record.
+func (active *activeRun) keepOutput(record *history.Run) {
+	record.Output, record.Lines = history.LastLines(active.process.Log()), new(active.process.Log().Lines())
 }
 
 // outcome builds the history record of a finished run. It returns nil for a replaced run, which gets no
@@ -89,9 +114,8 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
 	}
 	rule, reason := failReason(active.job.FailureRules(), active.job.WithoutKeptOutput(result))
-	record := new(active.record)
-	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
-	record.OutputFile = ""
+	record := active.finalRecord()
+	endsWithCondition := active.part() == history.ConditionPart && result.StartError == ""
 	if active.process == nil {
 		record.FinishedAt = now
 	} else {
@@ -102,11 +126,14 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		// clock is set meanwhile.
 		record.StartedAt = result.StartedAt.Round(0)
 		record.FinishedAt = record.StartedAt.Add(result.Duration())
+		if active.parts != nil { // A condition may have preceded the process.
+			record.StartedAt = timing.Earlier(record.StartedAt, active.record.StartedAt.Round(0))
+		}
 		// An adopted run already has notes from its start.
 		record.Notes = slices.Concat(result.Notes, record.Notes)
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
-		record.Output, record.Lines = history.LastLines(active.process.Log()), new(active.process.Log().Lines())
-		if cause := causeOf(active.job, result); cause != "" && cause != reason {
+		active.keepOutput(record)
+		if cause := causeOf(active.job, result); cause != "" && cause != reason && !endsWithCondition {
 			record.Notes = append([]string{cause}, record.Notes...)
 		}
 	}
@@ -120,6 +147,8 @@ func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run 
 		record.Outcome, record.FailReason = history.Failure, history.InterruptedText
 	case cancelled.Code != "":
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Text
+	case endsWithCondition:
+		active.judgeCondition(record, result)
 	case active.pollWasReplaced(result):
 		record.Outcome, record.Code, record.FailReason = history.Failure, history.NotReady, outcome.PollReplacedText
 	case isNotReady(active.job, result):
@@ -239,6 +268,13 @@ func (active *activeRun) logEnd(log hclog.Logger, record *history.Run) {
 	args := []any{"job", record.Job, "run", record.ID, "outcome", record.Outcome}
 	if record.ExitCode != nil {
 		args = append(args, "exit_code", *record.ExitCode, "duration", record.FinishedAt.Sub(record.StartedAt))
+	}
+	if record.CleanupFailure() != "" {
+		log.Warn("cleanup failed", "job", record.Job, "run", record.ID)
+	}
+	if record.Outcome == history.Skipped {
+		log.Info("job skipped by its condition", args...)
+		return
 	}
 	if record.Outcome == history.Success {
 		log.Info("job succeeded", args...)

@@ -41,6 +41,8 @@ type HandedRun struct {
 	// Request is set only for a waiting manual start.
 	Request    *core.Request    `json:"request,omitempty"`
 	Parameters []jobspec.EnvVar `json:"parameters,omitempty"`
+	// Parts is nil if the run has only a command.
+	Parts *history.RunParts `json:"parts,omitempty"`
 	// Cancelled and CancelCode are the history.Cancellation of a run that is being ended.
 	Cancelled  string         `json:"cancelled,omitempty"`
 	CancelCode history.Ending `json:"cancel_code,omitempty"`
@@ -107,6 +109,9 @@ func (s *supervisor) handedOver(active *activeRun) bool {
 	if r.Process == nil {
 		return false
 	}
+	if active.parts != nil {
+		r.Parts = &active.parts.RunParts
+	}
 	active.output.Close()
 	r.Record.Process = &r.Process.Identity
 	cancelled := active.cancelled()
@@ -130,14 +135,15 @@ func (d *Dispatcher) Resume(h *Handover) {
 		d.loop.Continue(millis(h.At))
 		runs = slices.DeleteFunc(slices.Clone(h.Runs), func(r HandedRun) bool { return r.Process == nil })
 	}
-	inContainers := container.Unfinished(d.cfg.TempDir)
+	inContainers, parts := container.Unfinished(d.cfg.TempDir), d.history.LocalKV.Parts()
 	for _, r := range d.history.Started() {
-		if r.Process == nil && slices.Contains(inContainers, r.ID) { // The earlier agent has died during the start.
+		owesCleanup := parts[r.ID] != nil && parts[r.ID].Ended != nil
+		if r.Process == nil && (owesCleanup || slices.Contains(inContainers, r.ID)) { // The earlier agent has died during the start.
 			r.Process = new(run.Identity)
 		}
 		if r.Process != nil && !slices.ContainsFunc(runs, func(handed HandedRun) bool { return handed.Record.ID == r.ID }) {
 			cancelled := d.runs.left[r.ID].Cancellation
-			runs = append(runs, HandedRun{Record: r, Cancelled: cancelled.Text, CancelCode: cancelled.Code})
+			runs = append(runs, HandedRun{Record: r, Parts: parts[r.ID], Cancelled: cancelled.Text, CancelCode: cancelled.Code})
 			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
 	}
@@ -149,7 +155,9 @@ func (d *Dispatcher) Resume(h *Handover) {
 		}
 	}
 	d.runs.passRunsToSuccessors()
-	d.runs.containers.ReleaseOthers(lists.Map(runs, func(r HandedRun) string { return r.Record.ID }))
+	inProgress := lists.Map(runs, func(r HandedRun) string { return r.Record.ID })
+	d.runs.containers.ReleaseOthers(inProgress)
+	d.runs.forgetPartsOfOthers(parts, inProgress)
 	valuefile.RemoveOthers(d.cfg.TempDir, lists.Map(runs, func(r HandedRun) string { return r.Record.OutputFile }))
 
 	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
@@ -179,7 +187,8 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	active.record.Job = name // The output is stored under that name.
 	entry := s.left[r.Record.ID]
 	delete(s.left, r.Record.ID)
-	active.parameters = r.Parameters
+	active.parameters, active.isAdopted = r.Parameters, true
+	active.inheritParts(r)
 	if active.job.Crontab == nil { // A crontab entry never has files, and may run until the machine shuts down.
 		active.releaseCopy = s.cfg.Files.HoldLeftovers()
 	}
@@ -201,18 +210,31 @@ func (s *supervisor) adopt(r HandedRun) *activeRun {
 	}
 	s.workers.Go(func() {
 		active.output = s.cfg.Output.Resume(name, r.Record.ID)
-		active.container = s.containers.Find(r.Record.ID, active.job)
-		if r.Process != nil {
-			active.startedWith = environOf(&r.Process.Identity, entry.Termination)
-			s.attach(active, run.Resume(s.specOf(active, s.now()), r.Process), r.Record.StartedAt)
-		} else {
-			active.startedWith = environOf(r.Record.Process, entry.Termination)
-			s.attach(active, run.Adopt(s.specOf(active, s.now()), *r.Record.Process, entry.Termination), r.Record.StartedAt)
-		}
+		s.attach(active, s.resumeProcess(active, r, entry.Termination), r.Record.StartedAt)
 		close(active.begun)
 		s.finish(active)
 	})
 	return active
+}
+
+// resumeProcess takes over the process of a run's current part. t is as in run.Adopt. mu is not held.
+func (s *supervisor) resumeProcess(active *activeRun, r HandedRun, t *run.Termination) Process {
+	if active.part() == history.CleanupPart { // The termination was that of the command.
+		t = nil
+	}
+	id := r.Record.Process
+	if r.Process != nil {
+		id = &r.Process.Identity
+	}
+	active.startedWith = environOf(id, t)
+	spec := s.specOf(active, s.now())
+	if active.container = s.containers.Find(r.Record.ID, active.part(), active.job); active.container != nil {
+		active.container.Attach(&spec)
+	}
+	if r.Process != nil {
+		return run.Resume(spec, r.Process)
+	}
+	return run.Adopt(spec, *id, t)
 }
 
 // endUnadopted ends the runs in the journal that could not be adopted.

@@ -70,8 +70,11 @@ func (s *supervisor) interrupt(list []core.Interruption) {
 func (s *supervisor) kill(active *activeRun) {
 	s.workers.Go(func() {
 		<-active.begun
-		if active.process != nil {
-			active.process.Kill()
+		s.mu.Lock()
+		process := active.process
+		s.mu.Unlock()
+		if process != nil {
+			process.Kill()
 		}
 	})
 }

@@ -66,7 +66,7 @@ func (active *activeRun) journalValue(result core.Result, at core.Time) (name st
 	}
 	entry := core.Entry{
 		Run: active.run, RequestedAt: millis(active.record.RepeatedAt), Uses: limitNames(active.record.Uses),
-		Result: result, EndedAt: at, NoRetry: active.noRetry.Load(), ContactLimit: active.limit,
+		Result: result, EndedAt: at, Unmet: result == core.Skipped, NoRetry: active.noRetry.Load(), ContactLimit: active.limit,
 	}
 	stored := history.JournalRun{ID: active.record.ID, Cancellation: active.cancelled(), Left: active.leftRunning, Termination: active.termination}
 	// Encoding numbers and text cannot fail.

@@ -129,16 +129,18 @@ func (s *supervisor) launchQueued() {
 		if s.refuse(active) {
 			continue
 		}
-		var replaced []*activeRun // This collects the older runs that this state does not track.
+		var awaited []*activeRun // This collects the replaced runs that this state does not track, and the cleanups of earlier agents.
 		for _, old := range active.tracked.activeRuns[:slices.Index(active.tracked.activeRuns, active)] {
 			if active.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil && !s.isOfOtherEntry(old, active.job.Name) {
 				s.stop(old, errReplaced)
-				replaced = append(replaced, old)
+				awaited = append(awaited, old)
+			} else if old.owesCleanup() {
+				awaited = append(awaited, old)
 			}
 		}
-		if len(replaced) > 0 {
+		if len(awaited) > 0 {
 			s.spawn(func() {
-				for _, old := range replaced {
+				for _, old := range awaited {
 					s.mu.unlocked(func() { <-old.done })
 				}
 				s.start(active, false)
@@ -187,6 +189,7 @@ func (s *supervisor) start(active *activeRun, launcher bool) bool {
 		s.workers.Go(func() { s.finish(active) })
 		return launcher
 	}
+	active.parts = newRunParts(active.job)
 	active.output = s.cfg.Output.Create(active.record.Job, active.record.ID)
 	launcher = s.startWatched(active, launcher)
 	s.workers.Go(func() { s.finish(active) })
@@ -195,9 +198,11 @@ func (s *supervisor) start(active *activeRun, launcher bool) bool {
 
 // recordStart records the start of a process, which may have failed. mu is not held.
 func (s *supervisor) recordStart(active *activeRun, process Process, at time.Time) {
-	defer close(active.begun)
-	r := active.record
-	r.StartedAt = at
+	r, part := active.record, active.part()
+	if isFirstPart := active.process == nil; isFirstPart {
+		defer close(active.begun)
+		r.StartedAt = at
+	}
 	e := active.event(RunStarted, at)
 	e.PID = process.GivenPID() // The process may have ended already.
 	select {
@@ -209,18 +214,22 @@ func (s *supervisor) recordStart(active *activeRun, process Process, at time.Tim
 	}
 	if e.Kind == RunStarted {
 		// The parameters are recorded now, because a crash would lose them.
-		r.Process, r.Notes = processIdentity(process), active.parameterNotes()
+		r.Process, r.Notes, r.InCondition = processIdentity(process), active.parameterNotes(), part == history.ConditionPart
 		s.outcomes.logHistoryError(active.job, s.history.AddStarted(r))
+	}
+	if e.Kind == RunStarted && part == history.CommandPart {
 		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", active.loggedTrigger(), "attempt", r.Attempt, "pid", e.PID)
 	}
 	s.attach(active, process, r.StartedAt)
-	s.events.add(e)
+	if part == history.CommandPart || part == history.ConditionPart && e.Kind == StartFailed { // A skipped run sends no ping.
+		s.events.add(e)
+	}
 }
 
-// attach sets the process of a run, so that cancelling the run also cancels the process. mu is not
+// attach sets the process of a run, so that cancelling the run also cancels the process, unless it is the cleanup. mu is not
 // held.
 func (s *supervisor) attach(active *activeRun, process Process, started time.Time) {
-	context.AfterFunc(active.ctx, process.Cancel)
+	context.AfterFunc(active.contextOfPart(), process.Cancel)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	active.process, active.record.StartedAt = process, started

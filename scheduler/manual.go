@@ -121,13 +121,15 @@ func (s *manualStarts) start(ctx context.Context, name string, q core.Request, w
 	} else if active.refusal != nil {
 		return "", active.refusal
 	}
-	if active.process != nil && watch > 0 {
+	if watch > 0 {
 		select {
 		case <-active.done:
 		case <-time.After(watch):
 		case <-ctx.Done():
 		}
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return runID, active.notStarted()
 }
 
@@ -171,6 +173,9 @@ func (s *manualStarts) leaveIfQueued(active *activeRun) error {
 func (active *activeRun) notStarted() error {
 	if active.process == nil {
 		return &NotStartedError{Reason: cmp.Or(active.cancelled().Text, history.ReplacedText)}
+	}
+	if active.part() != history.CommandPart {
+		return nil
 	}
 	select {
 	case <-active.process.Done():

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -63,19 +64,18 @@ func (s *supervisor) runHost() runHost {
 // specOf describes a run that this agent supervises. mu is not held.
 func (s *supervisor) specOf(active *activeRun, now time.Time) run.Spec {
 	spec := active.spec(s.runHost(), now)
-	spec.BeforeSignal = func(t run.Termination) { s.journalTermination(active, t) }
-	if active.container != nil { // The run is being adopted.
-		active.container.Attach(&spec)
+	if active.part() != history.CleanupPart { // The next agent would run an unfinished cleanup again.
+		spec.BeforeSignal = func(t run.Termination) { s.journalTermination(active, t) }
 	}
 	return spec
 }
 
-// spec describes the process of a run. It reads files, so mu is not held.
+// spec describes the process of the run's current part. It reads files, so mu is not held.
 func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
-	job := active.job
+	job := active.job.ForPart(active.part())
 	spec := run.Spec{
 		JobName: job.Name,
-		Env:     active.environment(host, now),
+		Env:     active.environment(host, cmp.Or(active.record.StartedAt, now)),
 		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
@@ -98,6 +98,9 @@ func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
 		Stdout: host.stdout,
 		Stderr: host.stderr,
 		Logger: host.log,
+	}
+	if active.parts != nil {
+		active.adaptToPart(&spec)
 	}
 	if active.output != nil {
 		spec.Recorder = active.output

@@ -78,7 +78,7 @@ func (active *activeRun) secrets(inherited []string) (values []string) {
 	for _, hooks := range hooksOf(job) {
 		values = append(values, hooks.Secrets()...)
 	}
-	return append(values, job.Command.Secrets()...)
+	return append(values, job.CommandSecrets()...)
 }
 
 // hasSecrets reports whether a run with the environment env has a secret that could appear in its output. It reads no
@@ -97,7 +97,7 @@ func (active *activeRun) hasSecrets(env []string) bool {
 		return !isDoubtful && isSecret(v)
 	}
 	return slices.ContainsFunc(active.ownVariables(), isSecret) || slices.ContainsFunc(hooksOf(job), (*report.Hooks).HasSecrets) ||
-		slices.ContainsFunc(env, isClearSecret) || len(job.Command.Secrets()) > 0
+		slices.ContainsFunc(env, isClearSecret) || len(job.CommandSecrets()) > 0
 }
 
 // ownVariables returns the variables that the configuration or the start gives to a run.

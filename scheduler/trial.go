@@ -45,32 +45,62 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 	if err != nil {
 		return Event{}, err
 	}
-	active.record.OutputFile = active.createValueFile(t.host())
+	active.parts, active.record.StartedAt = newRunParts(t.Job), time.Now()
 	defer t.copyFiles(active)()
-	spec, containers := t.spec(active), container.NewRuns("")
-	defer containers.Close()
-	if active.enterContainer(containers, &spec); active.container != nil {
-		defer containers.Release(active.record.ID)
+	runner := trialRunner{t, container.NewRuns("")}
+	defer runner.containers.Close()
+	if t.Job.InContainer() {
+		defer runner.containers.Release(active.record.ID)
 	}
-	active.process = run.Start(spec)
-	stop := context.AfterFunc(ctx, active.process.Cancel)
-	defer stop()
-	<-active.process.Done()
+	runner.startPart(active, active.part())
+	end, _ := active.complete(runner) // No other agent takes over a trial.
 
-	result := active.process.Result()
-	if !t.Job.CaptureStdout && !t.Job.KeepStdout {
-		result.Stdout = run.Stream{}
-	}
-	if !t.Job.CaptureStderr {
-		result.Stderr = run.Stream{}
-	}
 	event := active.event(RunFinished, time.Now())
-	event.Run = active.outcome(result, event.At)
-	active.collectValues(event.Run)
-	event.Result = &result
+	event.Run, event.Result = end.record, &end.result
 	event.Permanent = event.Run.Outcome == history.Failure
 	event.Environ = active.reportedEnvironment(t.host())
 	return event, nil
+}
+
+// trialRunner implements partRunner for a Trial.
+type trialRunner struct {
+	Trial
+	containers *container.Runs
+}
+
+func (t trialRunner) startPart(active *activeRun, part history.Part) {
+	if active.parts != nil {
+		active.parts.Current = part
+	}
+	active.record.OutputFile = active.createValueFile(t.host())
+	spec := t.spec(active)
+	active.container = active.enterContainer(t.containers, &spec)
+	active.process = trialProcess{run.Start(spec), t.Job}
+}
+
+func (trialRunner) awaitPart(active *activeRun) bool {
+	defer context.AfterFunc(active.contextOfPart(), active.process.Cancel)()
+	<-active.process.Done()
+	return true
+}
+
+func (trialRunner) now() time.Time { return time.Now() }
+
+// trialProcess hides the streams that only a trial captures.
+type trialProcess struct {
+	Process
+	job *jobspec.Job
+}
+
+func (p trialProcess) Result() run.Result {
+	result := p.Process.Result()
+	if !p.job.CaptureStdout && !p.job.KeepStdout {
+		result.Stdout = run.Stream{}
+	}
+	if !p.job.CaptureStderr {
+		result.Stderr = run.Stream{}
+	}
+	return result
 }
 
 // Environment returns the variables that Run would give to the job, sorted and with *** for secrets.

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"os"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/valuefile"
@@ -10,7 +11,7 @@ import (
 // createValueFile returns the file to which the run writes its values. After an error, the run fails without
 // starting. If no step reads the values, it sets unreadFile instead, and returns "". mu is not held.
 func (active *activeRun) createValueFile(host runHost) string {
-	if active.valueError != "" {
+	if active.valueError != "" || active.part() != history.CommandPart {
 		return ""
 	}
 	if !active.job.IsSource {
@@ -24,8 +25,11 @@ func (active *activeRun) createValueFile(host runHost) string {
 	return path
 }
 
-// valueFile returns the path in the run's $YACRON2_OUTPUT, as far as this agent knows it.
+// valueFile returns the path in the run's $YACRON2_OUTPUT, as far as this agent knows it. Only the command has values.
 func (active *activeRun) valueFile() string {
+	if active.part() != history.CommandPart {
+		return os.DevNull
+	}
 	return cmp.Or(active.record.OutputFile, active.unreadFile, valuefile.Unavailable)
 }
 

@@ -67,6 +67,7 @@ const (
 	CodeAfter            = outcome.CodeAfter
 	CodeUpstream         = outcome.CodeUpstream
 	CodeLastFailed       = outcome.CodeLastFailed
+	CodeCondition        = outcome.CodeCondition
 	CodeManual           = outcome.CodeManual
 	CodePaused           = outcome.CodePaused
 	CodeCron             = outcome.CodeCron

@@ -22,10 +22,12 @@ const startHangsText = "an earlier start of this job still hangs: is its program
 
 // pendingStart is a call of Runner.Start.
 type pendingStart struct {
-	active   *activeRun
-	since    time.Time
-	abort    chan error    // See run.Spec.Abort.
-	returned chan struct{} // returned is closed when the call has returned.
+	active    *activeRun
+	since     time.Time
+	limit     time.Duration // limit is the time limit of the part, or 0.
+	cancelled <-chan struct{}
+	abort     chan error    // See run.Spec.Abort.
+	returned  chan struct{} // returned is closed when the call has returned.
 
 	// mu guards the following fields.
 	// slowSince is when the watchdog noticed the start. Unlike since, it does not precede a freeze of the agent.
@@ -54,6 +56,8 @@ func (s *supervisor) hangs(job string) bool {
 // goroutine is still a launcher; markSlow replaces a launcher whose start is slow. It releases mu temporarily.
 func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
 	p := &pendingStart{active: active, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
+	part := active.part()
+	p.limit, p.cancelled = active.job.ForPart(part).ExecutionTimeout, active.contextOfPart().Done()
 	blocked := s.hangs(active.job.Name)
 	watchdog := time.AfterFunc(s.patience, func() {
 		s.markSlow(p)
@@ -68,6 +72,9 @@ func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
 			active.record.OutputFile = path
 			s.mu.Unlock()
 		}
+		if active.parts != nil {
+			s.storeParts(active)
+		}
 		active.acquireFiles(s.cfg.Files)
 		at := s.now()
 		spec := s.specOf(active, at)
@@ -75,7 +82,11 @@ func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
 		if blocked {
 			spec.Refusal = startHangsText
 		}
-		active.enterContainer(s.containers, &spec)
+		if inContainer := active.enterContainer(s.containers, &spec); inContainer != nil {
+			s.mu.Lock()
+			active.container = inContainer
+			s.mu.Unlock()
+		}
 		process = s.cfg.Runner.Start(spec)
 		close(p.returned)
 		s.recordStart(active, process, at)
@@ -103,8 +114,8 @@ func (s *supervisor) markSlow(p *pendingStart) {
 // awaitAbort waits for a reason to abort a slow start. It returns nil if the start returns first. mu is not held.
 func (p *pendingStart) awaitAbort(handover <-chan struct{}) error {
 	var timeout, handoverLimit <-chan time.Time
-	if limit := p.active.job.ExecutionTimeout; limit > 0 {
-		timeout = time.After(limit - time.Since(p.since))
+	if p.limit > 0 {
+		timeout = time.After(p.limit - time.Since(p.since))
 	}
 	for {
 		select {
@@ -112,7 +123,7 @@ func (p *pendingStart) awaitAbort(handover <-chan struct{}) error {
 			return nil
 		case <-timeout:
 			return context.DeadlineExceeded
-		case <-p.active.ctx.Done():
+		case <-p.cancelled:
 			return context.Canceled
 		case <-handoverLimit:
 			return context.Canceled

@@ -59,6 +59,9 @@ func (w *hookWatcher) evaluateLimits(j *watchedJob, node string, now, clockSet t
 		limits.Ended = w.endedRuns(name, node)
 		limits.HasNewRuns = true
 	}
+	if j.job.HasCondition() {
+		limits.LastSkip = w.lastSkip(name, node)
+	}
 	if j.job.SLA.MaxChainRuntime > 0 {
 		limits.Round, limits.RoundCause = w.cfg.Unfinished(name)
 	}
@@ -69,6 +72,16 @@ func (w *hookWatcher) evaluateLimits(j *watchedJob, node string, now, clockSet t
 		limits.Records[limit] = store.Alarms.Get(name, limit, node)
 	}
 	return w.checksOf(j, limits, now)
+}
+
+// lastSkip returns health.Limits.LastSkip. node is as in evaluateLimits.
+func (w *hookWatcher) lastSkip(job, node string) (at time.Time) {
+	for _, run := range w.cfg.History.Host(node).Polls(job) {
+		if !run.SkippedFiring.IsZero() {
+			at = run.FinishedAt
+		}
+	}
+	return at
 }
 
 // checksOf evaluates the limits of a job, and keeps the resulting state. mu is held.

@@ -2,6 +2,8 @@
 package apirecord
 
 import (
+	"cmp"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -25,7 +27,7 @@ func Run(r history.Run) api.Run {
 		FailReason: api.NullString(r.FailReason),
 		Cause:      r.Cause(),
 		ID:         r.ID,
-		Firing:     api.At(r.Firing),
+		Firing:     api.At(cmp.Or(r.Firing, r.SkippedFiring)),
 		Trigger:    r.Trigger,
 		Attempt:    r.Attempt,
 		Node:       r.Node,
@@ -39,7 +41,11 @@ func Run(r history.Run) api.Run {
 		OutOfMemory: r.OutOfMemory,
 		ErrorLine:   r.ErrorLine,
 		Values:      Values(&r),
-		PollUntil:   api.At(r.PollUntil),
+
+		CleanupFailure: r.CleanupFailure(),
+	}
+	if r.Outcome != history.Skipped {
+		out.PollUntil = api.At(r.PollUntil)
 	}
 	out.OutputLines, _ = r.Printed()
 	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {

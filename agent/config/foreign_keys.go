@@ -24,7 +24,6 @@ var foreignKeys = []struct{ keys, hint string }{
 	{"ExecStartPre ExecStartPost initContainers", "add the step to command, or make it a separate job and connect the jobs with after"},
 	{"jobTemplate template spec containers", "write command, and image to run it in a container"},
 	{"Before", "to prepare each run, begin command with that step; to order two jobs, set after in the later one"},
-	{"condition", "to do nothing unless a condition holds, begin command with a line such as: test -e FILE || exit 0"},
 	{"watch onChange debounce", "jobs do not react to changes: look for the change in command, or let a different program call yacron2 run"},
 	{"external", "a job always runs its own command, which can check the result of work that runs elsewhere"},
 	{"After Requires Wants", "a job can follow other jobs with after, but cannot depend on systemd units"},

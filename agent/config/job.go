@@ -75,6 +75,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.parameters()
 	b.warnOfSkippedVariables()
 	b.poll()
+	b.parts()
 	b.impliedDefaults()
 	b.noteUncapturedRules()
 	b.uses()
@@ -193,6 +194,8 @@ func (b *jobBuilder) key(key string, n *tree.Node) {
 		} else {
 			b.noEffect(b.own, "", "on a job without approval", "move this key to the job that has approval: true", key)
 		}
+	case "alertAfter":
+		j.OwnAlertAfter = b.own.Get(key) != nil
 	case "sla":
 		j.OwnChainLimit = b.own.Get(key).Get("maxChainRuntimeSeconds") != nil
 		if strings.EqualFold(strings.TrimSpace(b.all.Str("schedule")), "@reboot") {

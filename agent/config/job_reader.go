@@ -91,6 +91,7 @@ func (jr *jobReader) read(raw []rawJob) {
 	for i := range raw {
 		c.checkSources(&raw[i])
 		jr.noteLongPoll(&raw[i])
+		jr.noteSkippedSteps(&raw[i], byName)
 	}
 	assignEntryIDs(raw)
 	jobspec.Link(jr.cfg.Jobs)

@@ -17,10 +17,8 @@ import (
 // shellOptions applies the rules of package shelltext to a command line, or a script without a #! line, for the default
 // shell or bash. Other commands run as written.
 func (b *jobBuilder) shellOptions() {
-	c, fails, shell := &b.job.Command, b.job.FailsWhen, b.all.Str("shell")
-	isCrontab := b.own.Src != nil && b.own.Src.Dialect == tree.Crontab
-	hasOtherShell := runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell)
-	if isCrontab || hasOtherShell {
+	c, fails := &b.job.Command, b.job.FailsWhen
+	if !b.usesShellRules() {
 		return
 	}
 	allowErrExit := fails.NonzeroReturn && len(fails.ExceptCodes) == 0 // Otherwise, stopping early could count as a success.
@@ -34,6 +32,14 @@ func (b *jobBuilder) shellOptions() {
 		c.Options = a.Options
 		b.reportAnalysis(a, "command", "correct the command, or move it to a script file")
 	}
+}
+
+// usesShellRules reports whether the job has the default shell or bash, and is not the entry of a crontab.
+func (b *jobBuilder) usesShellRules() bool {
+	shell := b.all.Str("shell")
+	isCrontab := b.own.Src != nil && b.own.Src.Dialect == tree.Crontab
+	hasOtherShell := runtime.GOOS == "windows" || shell != "" && !run.IsBash(shell)
+	return !isCrontab && !hasOtherShell
 }
 
 // scriptUse holds the inputs of analyzeScript. Many jobs can run the same large script.

@@ -129,6 +129,9 @@ type canonical struct {
 	Image               string                `json:"image,omitempty"`
 	Network             string                `json:"network,omitempty"`
 	Volumes             []string              `json:"volumes,omitempty"`
+	If                  string                `json:"if,omitempty"`
+	Finally             string                `json:"finally,omitempty"`
+	AlertAfter          time.Duration         `json:"alertAfter,omitempty,string"`
 }
 
 type canonicalParameter struct {
@@ -223,6 +226,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 	}
 	c.RenamedFrom = j.RenamedFrom
 	c.Container, c.Image, c.Network, c.Volumes = j.Container, j.Image, j.Network, j.Volumes
+	c.If, c.Finally, c.AlertAfter = j.Condition.Line, j.Cleanup.Line, j.AlertAfter
 	if j.Files != nil {
 		c.Files = j.Files.Sum
 	}

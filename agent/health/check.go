@@ -73,7 +73,7 @@ func (v Verdict) checkOf(c *condition) Check {
 func (v Verdict) repeatsResult(c *condition) bool {
 	predicts := c.Code == api.CodeNoNode || c.Code == api.CodeHostDown || c.Code == api.CodeNotReady
 	return c.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.conditions, func(other condition) bool {
-		isSent := !other.hidden && !other.isQuiet() && other.Code != api.CodeUndone
+		isSent := !other.hidden && !other.isQuiet() && !other.isDelayed() && other.Code != api.CodeUndone && other.Code != api.CodeCleanup
 		return other.isResult() && isSent && other.Node == c.Node
 	})
 }
@@ -85,13 +85,14 @@ func (s subject) unknown(kind, node string, rest ...string) Check {
 
 // inhibitedBy returns the checks that a condition inhibits, in the state Unknown.
 func (s subject) inhibitedBy(c *condition) (checks []Check) {
-	if c.hidden || c.Code == api.CodeUndone || c.Code == api.CodeNoSuccess || c.Code == api.CodeLongRun {
+	if c.hidden || c.isDelayed() || !c.noticeAt.IsZero() || c.Code == api.CodeUndone || c.Code == api.CodeNoSuccess || c.Code == api.CodeLongRun {
 		return nil
 	}
 	if c.Kind == api.ConditionFailing && c.Code != api.CodeInterrupted {
 		checks = append(checks,
-			s.unknown(api.ConditionFailing, c.Node), // Earlier failures and losses end only with a success.
-			s.unknown(api.ConditionStopped, c.Node), // The failure may be caused by something that the host lacks.
+			s.unknown(api.ConditionFailing, c.Node),                                                 // Earlier failures and losses end only with a success.
+			s.unknown(api.ConditionStopped, c.Node),                                                 // The failure may be caused by something that the host lacks.
+			Check{Key: Key(api.ConditionFailing, s.nameInKeys(), s.scope(c.Node), api.CodeCleanup)}, // It ends with the next cleanup.
 		)
 	}
 	return append(checks, s.unknown(api.ConditionOverdue, c.Node, api.CodeNoSuccess))

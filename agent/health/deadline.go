@@ -49,6 +49,7 @@ func (e *evaluator) outstanding() *Outstanding {
 	suspensions := e.suspensions()
 	since = e.skipSuspensions(since, suspensions)
 	since = e.latest(since, e.lastSkip(scheduler.CodeCron)) // The node reports one problem for all such entries.
+	since = e.latest(since, e.lastSkip(scheduler.CodeCondition))
 	if e.measure(since, suspensions, e.now) == nil {
 		return nil
 	}

@@ -29,6 +29,9 @@ type Definition struct {
 	Retry             jobspec.Retry
 	Reported          jobspec.Reported
 
+	AlertAfter time.Duration
+	SkipLimit  time.Duration // SkipLimit is AlertAfter if the job sets that key itself, and otherwise 0.
+
 	// These are set only for Leader jobs.
 	HasLostAfter      bool
 	HoldsSlots        bool
@@ -38,7 +41,7 @@ type Definition struct {
 // DefinitionOf returns the Definition of a job.
 func DefinitionOf(job *jobspec.Job) Definition {
 	isLeader := job.ClusterPolicy == election.Leader
-	return Definition{
+	d := Definition{
 		Schedule: job.Schedule, Location: job.Location, After: job.After,
 		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor, Polls: job.Poll != nil,
 		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
@@ -46,7 +49,12 @@ func DefinitionOf(job *jobspec.Job) Definition {
 		Reported:     job.Reported,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && job.UsesSharedLimits(),
 		WaitsForSilentRun: job.WaitsForSilentRun(),
+		AlertAfter:        job.AlertAfter,
 	}
+	if job.OwnAlertAfter {
+		d.SkipLimit = job.AlertAfter
+	}
+	return d
 }
 
 // timeLimit returns the longest time that the user expects one attempt to take, or 0.

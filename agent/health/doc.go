@@ -14,6 +14,8 @@
 //	longrun.go, interrupted.go   find runs that hang, and runs whose node does not answer
 //	failing_host.go              finds hosts on which jobs keep failing although retries on other hosts succeed
 //	unaccounted.go               finds firings that should have a record but do not
+//	parts.go                     finds failed cleanups, and jobs that their condition keeps skipping
+//	alert_after.go               holds back the notifications of a job with alertAfter
 //	sla*.go                      check the limits in the job's sla setting
 //	verdict.go                   turns the findings into conditions for users, each with its cause and advice
 //	blocked.go                   decides which steps of a chain are blocked by an earlier job

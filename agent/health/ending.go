@@ -81,7 +81,7 @@ func (l *List) EndingOf(p *Problem) Ending {
 // there are none.
 func (l *List) LeftUndone(p *Problem) string {
 	job := l.jobOf(p)
-	if job == nil || p.Kind != api.ConditionFailing && p.Kind != api.ConditionMissed || p.Code == api.CodeUndone {
+	if job == nil || p.Kind != api.ConditionFailing && p.Kind != api.ConditionMissed || p.Code == api.CodeUndone || p.Code == api.CodeCleanup {
 		return ""
 	}
 	return job.leftUndone[job.scopeOf(p)]

@@ -86,11 +86,12 @@ func (e *evaluator) evaluateFirings() {
 	if e.Firings == nil {
 		return
 	}
-	found := FiringReport{HeldUntil: e.heldUntil(), Unaccounted: e.unaccountedFiring()}
+	found := FiringReport{HeldUntil: e.heldUntil(), Unaccounted: e.unaccountedFiring(), Cleanup: e.failedCleanup()}
 	// An agent that has just started may lack the newest successes of other nodes.
 	if e.PerHost || !e.Firings.JustStarted {
 		found.Outstanding = e.outstanding()
 		found.LongRun = e.longRun()
+		found.Skips = e.skipStreak()
 	}
 	if !e.PerHost {
 		e.results.Shared = found
@@ -158,7 +159,7 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 	if dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
 		return true
 	}
-	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() }
+	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() || c.isDelayed() }
 	return e.results.Misdated || slices.ContainsFunc(conditions, isTransient)
 }
 

@@ -49,7 +49,7 @@ func digest(text string) string {
 func (v Verdict) GroupByError(errorLines func(job, node, runID string) (first, last []string)) {
 	for i := range v.conditions {
 		f := &v.conditions[i]
-		if f.RunID != "" {
+		if f.RunID != "" && f.Code != api.CodeCleanup { // The cause of a failed cleanup has its own error line.
 			f.firstLines, f.lastLines = errorLines(v.subject.Name, cmp.Or(f.Node, v.subject.Host), f.RunID)
 		}
 		texts := []string{history.WithoutStop(f.cause)}

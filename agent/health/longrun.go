@@ -110,7 +110,7 @@ func (v *Verdict) addLongRun(long *Outstanding, host string) {
 	isOnHost := func(node string) bool { return host == "" || s.Alone || node == host }
 	i := slices.IndexFunc(s.RunningOn, func(r api.RunningRun) bool { return r.ID == long.RunID && isOnHost(r.Node) })
 	isOverdue := slices.ContainsFunc(v.conditions, func(c condition) bool {
-		return (c.overdue || c.Code == api.CodeSLA) && (c.Node == "" || isOnHost(c.Node))
+		return (c.overdue && !c.isDelayed() || c.Code == api.CodeSLA) && (c.Node == "" || isOnHost(c.Node))
 	})
 	if i < 0 || s.RunningOn[i].Unreachable || isOverdue {
 		return

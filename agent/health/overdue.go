@@ -64,7 +64,8 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	anyNodeCounts := node == "" || s.Alone
 	explains := func(c condition) bool {
 		concernsNode := anyNodeCounts || c.Node == "" || c.Node == node
-		return concernsNode && !c.hidden && c.Code != api.CodeUndone
+		wouldDelayHang := c.isDelayed() && slices.ContainsFunc(s.Slow, func(run SlowRun) bool { return anyNodeCounts || run.Node == node })
+		return concernsNode && !c.hidden && c.Code != api.CodeUndone && c.noticeAt.IsZero() && !wouldDelayHang
 	}
 	i := slices.IndexFunc(v.conditions, explains)
 	if i < 0 {

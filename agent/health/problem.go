@@ -43,7 +43,9 @@ type Problem struct {
 
 // Quiet reports whether the problem should not trigger a notification at present. If a notification
 // was sent before, the problem stays open.
-func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained || p.Silenced }
+func (p *Problem) Quiet() bool {
+	return p.RetryAhead || p.Tolerated || p.Drained || p.Silenced || !p.AlertAt.IsZero()
+}
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
 func (p *Problem) IsEvent() bool {
@@ -188,7 +190,7 @@ func (s subject) keyOf(f *condition) string {
 	switch {
 	case f.loss != "":
 		return Key(key, boundedPart(f.loss))
-	case f.Kind == api.ConditionOverdue, f.Code == api.CodeUndone:
+	case f.Kind == api.ConditionOverdue, f.Code == api.CodeUndone, f.Code == api.CodeCleanup:
 		return Key(key, boundedPart(f.Code))
 	}
 	return key
@@ -202,7 +204,7 @@ func (s subject) problemOf(f *condition) Problem {
 		Key: s.keyOf(f), Kind: f.Kind, Code: f.Code, Job: s.Name, Jobs: f.Blocks, Node: f.Node, Since: f.since,
 		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),
 		Group: f.Group, FirstLines: f.firstLines, LastLines: f.lastLines,
-		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
+		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained, AlertAt: f.AlertAt,
 	}}
 	p.RecordedLine = f.ErrorLine
 	if f.hidden && f.loss == "" {

@@ -353,17 +353,18 @@ func workOf(first, last time.Time, isInDoubt bool) Work {
 	return Work{Open: open, Firing: last, Remedy: ledger.Remedy{Action: ledger.Repair}}
 }
 
-// Undone returns the periods of the failures and the missed firings that are open problems, by node. The node is "" if one
+// Undone returns the periods of the failures, missed firings and notices that are open problems, by node. The node is "" if one
 // node runs the job for the cluster.
 func (v Verdict) Undone() map[string]history.Span {
 	periods := make(map[string]history.Span)
 	for _, c := range v.conditions {
-		if c.hidden || c.undone.First.IsZero() {
+		period := cmp.Or(c.undone, history.Span{First: c.noticeAt, Last: c.noticeAt})
+		if c.hidden || period.First.IsZero() {
 			continue
 		}
 		node := v.subject.hostOf(c.Node)
-		known := cmp.Or(periods[node], c.undone)
-		periods[node] = history.Span{First: timing.Earlier(known.First, c.undone.First), Last: timing.Later(known.Last, c.undone.Last)}
+		known := cmp.Or(periods[node], period)
+		periods[node] = history.Span{First: timing.Earlier(known.First, period.First), Last: timing.Later(known.Last, period.Last)}
 	}
 	return periods
 }

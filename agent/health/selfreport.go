@@ -82,10 +82,12 @@ type JobReport struct {
 // taking too long. It covers the firings that one node follows, as described at Firings.
 type FiringReport struct {
 	// Unaccounted is a firing that has neither a record nor a reason to wait.
-	Unaccounted time.Time    `json:"unaccounted,omitzero"`
-	HeldUntil   time.Time    `json:"held_until,omitzero"` // See scheduler.Progress.
-	Outstanding *Outstanding `json:"outstanding,omitempty"`
-	LongRun     *Outstanding `json:"long_run,omitempty"` // Its Waited is the time since the run started.
+	Unaccounted time.Time      `json:"unaccounted,omitzero"`
+	HeldUntil   time.Time      `json:"held_until,omitzero"` // See scheduler.Progress.
+	Outstanding *Outstanding   `json:"outstanding,omitempty"`
+	LongRun     *Outstanding   `json:"long_run,omitempty"` // Its Waited is the time since the run started.
+	Cleanup     *FailedCleanup `json:"cleanup,omitempty"`
+	Skips       SkipStreak     `json:"skips,omitzero"`
 }
 
 // IsZero reports whether the report is empty.
@@ -220,7 +222,8 @@ func (r *SelfReport) Outline() string {
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
 		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
-			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero(), j.Undone != nil && j.Undone.Count > 0)
+			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero(), j.Undone != nil && j.Undone.Count > 0,
+			j.Cleanup == nil, j.Skips.IsLong, j.Skips.IsOverdue)
 	}
 	if r.Alerts.Difference != "" {
 		fmt.Fprintln(&outline, CodeAlertsDiffer)

@@ -190,7 +190,7 @@ func (s *limitEvaluator) late(limit time.Duration, r history.Alarm) (history.Ala
 	if s.oldestRun() != nil && s.awaySince.IsZero() || s.Definition.Schedule.Reboot() {
 		return r, nil
 	}
-	from := s.latest(r.Since, s.LastActive, s.lastStart, s.Limits.Dismissals.LastFiring())
+	from := s.latest(r.Since, s.LastActive, s.lastStart, s.Limits.LastSkip, s.Limits.Dismissals.LastFiring())
 	if !r.Open() { // The record may date from before the job was removed and added again.
 		from = s.latest(from, s.Limits.Loaded, s.awaySince)
 	}

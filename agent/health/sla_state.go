@@ -18,6 +18,7 @@ type Limits struct {
 	Ended      []*history.Run
 	HasNewRuns bool
 	Running    []history.Run // The runs in progress are listed oldest first.
+	LastSkip   time.Time     // LastSkip is when the job's condition last skipped a run, or zero.
 	Reachable  bool          // The node of at least one run in progress answers.
 
 	Round      time.Time // Round is the oldest unfinished round of the job's chain, or zero.

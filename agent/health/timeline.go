@@ -74,6 +74,7 @@ type Firings struct {
 	Progress *scheduler.Progress
 	Ended    []*history.Run // The oldest run comes first.
 	Running  []history.Run  // The oldest run comes first.
+	Skipped  []*history.Run // Skipped lists the recent runs that the job's condition has skipped, oldest first.
 
 	// Upstream has an element for each job that a step follows, in the round Progress.OldestReady.
 	Upstream []Upstream

@@ -26,6 +26,9 @@ var interruptedTitles = titles{"has lost contact with its run", "no longer has a
 // undoneTitles replaces jobTitles for the firings that stay undone although the job has succeeded again.
 var undoneTitles = titles{"has undone firings", "no longer has undone firings"}
 
+// cleanupTitles replaces jobTitles for a failed cleanup.
+var cleanupTitles = titles{"could not clean up", "no longer has a failed cleanup"}
+
 // endingTitles replaces jobTitles and troubleTitles if the reason for the end of a problem is known.
 var endingTitles = map[Ending]string{
 	EndSucceeded: "no longer fails",
@@ -99,8 +102,8 @@ func (p *Problem) EndTitle(ending Ending) string {
 	if ending == EndReplaced {
 		return "A newer alert has replaced the alert about " + p.foldedTopic()
 	}
-	if p.Code == api.CodeInterrupted && ending == EndSucceeded {
-		// The success may be older than the interrupted run.
+	if (p.Code == api.CodeInterrupted || p.Code == api.CodeCleanup) && ending == EndSucceeded {
+		// The success may be older than the problem.
 		ending = ""
 	}
 	if p.Job == "" && p.isFolded() { // The hosts and jobs may have recovered for different reasons.
@@ -128,6 +131,8 @@ func (p *Problem) titles() titles {
 		return interruptedTitles
 	case p.Code == api.CodeUndone:
 		return undoneTitles
+	case p.Code == api.CodeCleanup:
+		return cleanupTitles
 	}
 	return jobTitles[p.Kind]
 }

@@ -29,6 +29,8 @@ type condition struct {
 	loss       string    // See lossID.
 	// undone covers the firings that have failed or were missed. It is zero for other conditions.
 	undone history.Span
+	// noticeAt is Notice.At. It is zero unless the condition is a notice.
+	noticeAt time.Time
 
 	cause                 string   // cause is the part of Detail that distinguishes errors, if Code does not.
 	firstLines, lastLines []string // These are as in api.OpenProblem; see Verdict.GroupByError.
@@ -51,13 +53,13 @@ func (f *condition) isQuiet() bool { return f.retryAhead || f.tolerated || f.dra
 // rules find what is wrong with a job, the worst first.
 var rules = []func(subject) []condition{
 	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock, subject.neverFires,
-	subject.failing, subject.interrupted, subject.missed, subject.stillUndone, subject.past,
-	subject.stranded, subject.overdue, subject.unaccounted,
+	subject.failing, subject.interrupted, subject.missed, subject.stillUndone, subject.cleanupFailed, subject.past,
+	subject.stranded, subject.overdue, subject.skippedTooLong, subject.unaccounted,
 }
 
 // remarks find the conditions that are not problems. Each function returns nil if its condition
 // does not apply.
-var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.polling, subject.paused, subject.pausedOnNodes}
+var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.polling, subject.keepsSkipping, subject.paused, subject.pausedOnNodes}
 
 // explain turns the placement and the results of a job into conditions.
 func explain(s subject) Verdict {
@@ -73,6 +75,7 @@ func explain(s subject) Verdict {
 			v.add(f)
 		}
 	}
+	v.delayAlerts()
 	v.addOverdue()
 	v.addLongRuns()
 	return v

@@ -126,7 +126,7 @@ func (p *params) records(t *token, c catalog) archive.Query {
 // runs is records with the parameters status and trigger.
 func (p *params) runs(t *token, c catalog) archive.Query {
 	q := p.records(t, c)
-	q.Status = p.list("status", "success", "failure", "cancelled", "lost", "not-yet", history.StatusMissed)
+	q.Status = p.list("status", "success", "failure", "cancelled", "lost", "not-yet", "skipped", history.StatusMissed)
 	q.Trigger = p.list("trigger", "schedule", "late", "retry", "reboot", "manual", "after")
 	return q
 }

@@ -46,7 +46,7 @@ func (h *runRoutes) searchLines(w response, r *http.Request) error {
 	selection := p.selection("job")
 	q := peer.LineQuery{
 		Text: p.Get("grep"), Patterns: selection.Patterns, Labels: selection.Labels, Among: tokenOf(r).jobs,
-		Status: p.list("status", "success", "failure", "cancelled", "lost", "not-yet"),
+		Status: p.list("status", "success", "failure", "cancelled", "lost", "not-yet", "skipped"),
 		From:   p.past("from", time.Time{}, now), Limit: p.count("lines", shownFound, peer.MaxLines),
 	}
 	q.To = p.past("to", q.From, now)

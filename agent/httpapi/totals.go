@@ -115,7 +115,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 func countLane(out *api.RunTimeline, lane archive.Lane) {
 	out.Jobs++
 	for _, span := range lane.Spans {
-		if span.Status != history.StatusMissed && span.Status != api.OutcomeNotYet {
+		if span.Status != history.StatusMissed && span.Status != api.OutcomeNotYet && span.Status != api.OutcomeSkipped {
 			out.Runs += span.Count
 		}
 		if span.Status == string(history.Failure) {

@@ -209,7 +209,8 @@ func (h *jobRoutes) addArchived(why *api.Why, job scheduler.JobStatus, at time.T
 		missed = apirecord.Missed
 	}
 	records, err := h.archived(q, func(r history.Record) bool {
-		return r.IsOfFiring(at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
+		isSkipped := r.Run != nil && r.Run.SkippedFiring.Equal(at)
+		return (r.IsOfFiring(at) || isSkipped) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
 	})
 	var runs, polls []*history.Run
 	for _, r := range records {

@@ -236,6 +236,9 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 		if backlog := verdicts[i].BacklogOn(src.host); backlog.Count > 0 && src.host != "" && !r.isOwn(src) { // That host has the mark.
 			c.Mark = c.Mark.Union(ledger.Mark{From: backlog.First, Problems: []ledger.Range{backlog}})
 		}
+		for _, notice := range verdicts[i].Notices(src.host) {
+			c.Notices = append(c.Notices, repair.Notice{Job: j, At: notice.At, Reason: notice.Reason})
+		}
 		if r.Sees(j.Name) {
 			c.Name = cmp.Or(c.Name, j.Name)
 		} else {

@@ -95,9 +95,13 @@ func (c Runs) Recent(job string, n int) []*history.Run {
 }
 
 // Recorded returns the finished runs and the missed firings of a job. The polls of a firing appear as one run, until the
-// firing has a result.
+// firing has a result. A skipped run appears only until the next run has ended.
 func (c Runs) Recorded(job string) ([]api.Run, []api.Missed) {
-	polls := history.OpenPolls(c.Polls(job), c.ClusterRunRefs(job, math.MaxInt))
+	asides, ended := c.Polls(job), c.ClusterRunRefs(job, math.MaxInt)
+	polls := history.OpenPolls(asides, ended)
+	if skip := history.TrailingSkip(asides, ended); skip != nil {
+		polls = append(polls, skip)
+	}
 	if !c.Cluster {
 		polls = slices.DeleteFunc(polls, func(r *history.Run) bool { return r.Node != c.Node })
 	}

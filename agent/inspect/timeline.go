@@ -148,6 +148,9 @@ func (s *snapshot) firings(status *scheduler.JobStatus) *health.Firings {
 	f.Running = withPredecessors(records, status).Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
 	f.Ended = endedRuns(withPredecessors(s.cfg.History, status), job.Name, nodeFilter)
 	s.markForeignTimes(f.Ended)
+	if job.HasCondition() {
+		f.Skipped = slices.DeleteFunc(records.Polls(job.Name), (*history.Run).IsPoll)
+	}
 	if round := progress.OldestReady; !round.IsZero() {
 		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, nodeFilter, round) })
 	}

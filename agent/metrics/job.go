@@ -39,7 +39,7 @@ func (c *jobCounts) observe(e scheduler.Event, isResult bool, bounds []float64) 
 			c.startFailures++
 		}
 	case scheduler.RunFinished, scheduler.RunAbandoned:
-		if e.Run != nil && !e.Run.IsPoll() {
+		if e.Run != nil && !e.Run.IsAside() {
 			c.recorded(e.Run, bounds)
 		}
 		if isResult {

@@ -143,7 +143,7 @@ func (s *Statsd) Observe(e scheduler.Event) {
 	job := e.Job.Name
 	switch e.Kind {
 	case scheduler.RunFinished, scheduler.RunAbandoned:
-		if e.Run == nil || e.Run.IsPoll() {
+		if e.Run == nil || e.Run.IsAside() {
 			return
 		}
 		s.sink.IncrCounter(s.key("job", job, "runs", string(e.Run.Outcome)), 1)

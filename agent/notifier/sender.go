@@ -69,7 +69,7 @@ func (r Sender) receipt(unreported bool, key string) *report.Receipt {
 // statsd sends the end of a process to statsd. Success means the same as in the history:
 // a run that was replaced did not succeed.
 func (r Sender) statsd(e scheduler.Event) {
-	if e.Result == nil || !e.Result.Started() || e.Run != nil && e.Run.IsPoll() {
+	if e.Result == nil || !e.Result.Started() || e.Run != nil && e.Run.IsAside() {
 		return
 	}
 	success := e.Run != nil && e.Run.Outcome == history.Success
@@ -88,7 +88,7 @@ func (r Sender) finished(e scheduler.Event) {
 	}
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
-	if e.Run.IsPoll() || e.Run.IsCheck() {
+	if e.Run.IsAside() || e.Run.IsCheck() {
 		return
 	}
 	switch e.Run.Outcome {

@@ -47,6 +47,8 @@ type Chain struct {
 	// Silent lists the runs in progress whose nodes do not answer.
 	Silent []*history.Run
 
+	// Notices lists the problems that only a dismissal can end here.
+	Notices []Notice
 	// IsAway is set if Host does not answer. Its firings can still be dismissed.
 	IsAway bool
 	// Outdated says why the node may lack recent records, or is "".
@@ -59,6 +61,13 @@ type Chain struct {
 	IsNamed bool
 	// IsService is set if the job is declared to keep a process running, and the user has not asked for specific firings.
 	IsService bool
+}
+
+// Notice is a problem of a job that leaves no firing undone, such as a failed cleanup.
+type Notice struct {
+	Job    *ledger.Job
+	At     time.Time
+	Reason string
 }
 
 // A plan lists at most maxFirings firings for each chain and state. It lists fewer if their total would otherwise exceed
@@ -83,6 +92,7 @@ func Plan(c *Chain, o Options) api.RepairPlan {
 		p.addAll(verdicts)
 	}
 	p.planStartsWithoutFiring(l)
+	p.planNotices()
 	slices.SortStableFunc(p.work, func(a, b api.RepairWork) int { return a.First.Compare(b.First.Time) })
 
 	plan := api.RepairPlan{Work: p.work, Dismissed: p.foundDismissed}
@@ -298,15 +308,29 @@ func (p *planner) planStartsWithoutFiring(l *ledger.Ledger) {
 		if e == nil {
 			continue
 		}
-		v := verdict{state: api.RepairManual, reason: "a manual run has failed; yacron2 run starts " + j.Name, stops: []*ledger.Entry{e}}
-		if p.Hidden {
-			v.state, v.reason = api.RepairNeedsAccess, hiddenText
+		p.addWithoutFiring(e, "a manual run has failed; yacron2 run starts "+j.Name)
+	}
+}
+
+// planNotices adds the notices in the period, so that they can be dismissed.
+func (p *planner) planNotices() {
+	for _, n := range p.Notices {
+		if at := n.At.Truncate(time.Second); !at.Before(p.Period.First.Truncate(time.Second)) && !at.After(p.Period.Last) {
+			p.addWithoutFiring(&ledger.Entry{Job: n.Job, First: n.At, Last: n.At, At: n.At, Standing: ledger.Undone}, n.Reason)
 		}
-		w := p.workFor(&v)
-		w.Count, w.First, w.Last = 1, api.At(e.First), api.At(e.First)
-		if w.Dismissible && !p.Latest {
-			p.includeInDismissal(history.Span{}, v.stops)
-		}
+	}
+}
+
+// addWithoutFiring adds a problem that has no firing, and that a repair therefore leaves alone.
+func (p *planner) addWithoutFiring(e *ledger.Entry, reason string) {
+	v := verdict{state: api.RepairManual, reason: reason, stops: []*ledger.Entry{e}}
+	if p.Hidden {
+		v.state, v.reason = api.RepairNeedsAccess, hiddenText
+	}
+	w := p.workFor(&v)
+	w.Count, w.First, w.Last = 1, api.At(e.First), api.At(e.First)
+	if w.Dismissible && !p.Latest {
+		p.includeInDismissal(history.Span{}, v.stops)
 	}
 }
 

@@ -79,14 +79,29 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 		return base.ExitFailed
 	case err != nil:
 		return c.Report(err)
-	case run.Outcome == api.OutcomeSuccess:
+	case run.CleanupFailure != "":
+		c.Warnf("%s%s", c.prefixOf(start), render.Plain(run.CleanupFailure))
+	}
+	if run.Outcome == api.OutcomeSuccess {
 		return base.ExitOK
+	}
+	if run.Outcome == api.OutcomeSkipped {
+		c.Notef("%sskipped: %s", c.prefixOf(start), view.CauseText(run))
+		return exitCodeOfSkip(run)
 	}
 	c.Errorf("%s%s: %s", c.prefixOf(start), run.Outcome, view.CauseText(run))
 	if view.IsPoll(run) {
 		c.Hintf("the round keeps polling until %s: %s shows it", render.Instant(run.PollUntil), inRound(run.Firing, "show", c.Job))
 	}
 	return base.CodeOfFailedRun(run.ExitCode)
+}
+
+// exitCodeOfSkip returns the exit code of a command whose run was skipped. A firing that a person has asked for stays undone.
+func exitCodeOfSkip(run *api.Run) int {
+	if run.Firing.IsZero() {
+		return base.ExitOK
+	}
+	return base.ExitFailed
 }
 
 // prefixOf returns the text that precedes the lines about a run.

@@ -92,7 +92,7 @@ func (c *jobTry) execute(ctx context.Context) error {
 	if finished.Run.Outcome == history.Cancelled {
 		return base.ExitCode(base.ExitInterrupted)
 	}
-	if finished.Run.Outcome != history.Success {
+	if finished.Run.Outcome != history.Success && finished.Run.Outcome != history.Skipped {
 		return base.ExitCode(base.CodeOfFailedRun(finished.Run.ExitCode))
 	}
 	return nil

@@ -51,7 +51,7 @@ are in the time zone of this machine. For example:
 	c.AddSelection()
 	patternFlag(c, "job")
 	c.Flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
-	c.Flags.List(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
+	c.Flags.List(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet, skipped or missed.")
 	c.Flags.List(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
 	periodFilter(c.Flags, &q.From, &q.To, c.Now, "Only records from this `TIME` on.",
 		"Only records before this `TIME`.")

@@ -77,6 +77,7 @@ func (s *Overall) lists() []itemList {
 		{api.ConditionLongRunning, &s.LongRunning},
 		{api.ConditionApproval, &s.Approvals},
 		{api.ConditionWaiting, &s.Waiting},
+		{api.ConditionSkipped, &s.Skipped},
 		{api.ConditionPaused, &s.Paused},
 		{api.ConditionNodePause, &s.NodePauses},
 	}

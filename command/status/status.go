@@ -91,6 +91,7 @@ type Overall struct {
 	Overdue     []statusItem `json:"overdue,omitempty"`
 	LongRunning []statusItem `json:"long_running,omitempty"`
 	Paused      []statusItem `json:"paused,omitempty"`
+	Skipped     []statusItem `json:"skipped,omitempty"`     // jobs that their condition keeps skipping
 	NodePauses  []statusItem `json:"node_pauses,omitempty"` // of jobs that run on another node
 	Approvals   []statusItem `json:"approvals,omitempty"`
 	Waiting     []statusItem `json:"waiting,omitempty"` // jobs that poll

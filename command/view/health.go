@@ -14,7 +14,7 @@ import (
 var ConditionLabels = map[string]string{
 	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
 	api.ConditionLongRunning: "Long run", api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
-	api.ConditionBlocked: "Blocked", api.ConditionWaiting: "Waiting",
+	api.ConditionBlocked: "Blocked", api.ConditionWaiting: "Waiting", api.ConditionSkipped: "Skipped",
 }
 
 // SilencedMark follows the name or the description of a silenced problem.

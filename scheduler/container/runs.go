@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -54,9 +55,10 @@ func Unfinished(dataDir string) (ids []string) {
 	}
 	entries, _ := os.ReadDir(filepath.Join(dataDir, stateDir)) // The first run creates the directory.
 	for _, entry := range entries {
-		ids = append(ids, entry.Name())
+		id, _, _ := strings.Cut(entry.Name(), partSeparator)
+		ids = append(ids, id)
 	}
-	return ids
+	return slices.Compact(ids)
 }
 
 func (rs *Runs) fileOf(id string) stateFile {
@@ -66,9 +68,20 @@ func (rs *Runs) fileOf(id string) stateFile {
 	return stateFile(filepath.Join(rs.dataDir, stateDir, id))
 }
 
+// nameOf returns the name of the state file of one part of a run.
+func nameOf(id string, part history.Part) string {
+	if part == history.CommandPart {
+		return id
+	}
+	return id + partSeparator + string(part)
+}
+
+const partSeparator = "."
+
 // Attempt describes a run that is about to start.
 type Attempt struct {
 	ID     string
+	Part   history.Part
 	Job    *jobspec.Job
 	Files  *jobfiles.Copy // nil unless the job has files
 	Values string         // the file for values that later steps read, or ""
@@ -87,7 +100,7 @@ func (rs *Runs) Prepare(a Attempt, spec *run.Spec) *Run {
 	if a.Files != nil {
 		q.Files = a.Files.Path(".")
 	}
-	file := rs.fileOf(a.ID)
+	file := rs.fileOf(nameOf(a.ID, a.Part))
 	_ = os.MkdirAll(filepath.Dir(string(file)), 0o700) // If this fails, so does the next step.
 	if err := file.create(q); err != nil {
 		spec.Refusal = fmt.Sprint("the run cannot be recorded for the next agent: ", err)
@@ -143,12 +156,12 @@ func userOf(job *jobspec.Job) string {
 	return strings.Join(parts, ":")
 }
 
-// Find returns the run that an earlier agent has started for a job, or nil if the run is not in a container.
-func (rs *Runs) Find(id string, job *jobspec.Job) *Run {
+// Find returns the part of a run that an earlier agent has started for a job, or nil if that part is not in a container.
+func (rs *Runs) Find(id string, part history.Part, job *jobspec.Job) *Run {
 	if rs.dataDir == "" && !job.InContainer() { // Anyone can create a file in the temporary directory.
 		return nil
 	}
-	file := rs.fileOf(id)
+	file := rs.fileOf(nameOf(id, part))
 	s, err := file.read()
 	if os.IsNotExist(err) {
 		return nil
@@ -160,11 +173,13 @@ func (rs *Runs) Find(id string, job *jobspec.Job) *Run {
 // It works in the background until it succeeds, or until Close leaves the rest to the next agent.
 func (rs *Runs) Release(id string) {
 	rs.workers.Go(func() {
-		for cleanUp(rs.ctx, rs.fileOf(id)) != nil {
-			select {
-			case <-rs.closing:
-				return
-			case <-time.After(cleanAgain):
+		for _, part := range []history.Part{history.ConditionPart, history.CommandPart, history.CleanupPart} {
+			for cleanUp(rs.ctx, rs.fileOf(nameOf(id, part))) != nil {
+				select {
+				case <-rs.closing:
+					return
+				case <-time.After(cleanAgain):
+				}
 			}
 		}
 	})

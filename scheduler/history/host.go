@@ -45,7 +45,7 @@ func ofOtherHost(k *record[Run]) bool { return k.replicaID != "" && k.value.Host
 
 func runList(k *record[Run]) string {
 	list := k.value.Job
-	if k.value.IsPoll() {
+	if k.value.IsAside() {
 		list = pollList(list)
 	}
 	if ofOtherHost(k) {

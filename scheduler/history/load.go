@@ -110,38 +110,36 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	lost := 0
 	processes := sync.OnceValue(run.Find)
 	journal := h.LocalKV.journalRuns(h.writer.cfg.Boot)
+	allParts := h.LocalKV.parts()
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
 		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs
 			h.endRun(run, nil)
 			continue
 		}
-		if run.Process == nil { // see AddStarting
+		parts := cmp.Or(allParts[id], new(RunParts))
+		if run.Process == nil && parts.Ended == nil { // see AddStarting
 			run.Process = processes()[id]
 			h.writer.put(key{bucketStarted, id}, run)
 		}
-		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.CanBeAdopted(journal[id].Termination) {
-			h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
+		keepInProgress := func() { h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run}) }
+		if h.writer.cfg.HandedOver[id] || parts.Ended != nil || run.Process != nil && run.Process.CanBeAdopted(journal[id].Termination) {
+			keepInProgress()
 			continue
 		}
 		cancelled := journal[id].Cancellation
+		if parts.Cleanup != nil { // The scheduler runs the cleanup, and then records the run.
+			parts.Current, parts.Ended = CleanupPart, new(interruptedRun(run, cancelled, alive))
+			h.LocalKV.setParts(id, parts)
+			keepInProgress()
+			continue
+		}
 		if cancelled.Code == Replaced { // The scheduler writes the annotation about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)
 			continue
 		}
-		machineHasRebooted := run.Process != nil && run.Process.IsOfEarlierBoot()
-		run.markLost()
-		// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
-		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
-		if ending := cancelled.Code; ending != "" {
-			run.Code, run.FailReason = ending, cancelled.Text
-		}
-		if run.Code != Unobserved && run.Code != OutOfContact {
-			run.Outcome, run.PollUntil = Cancelled, time.Time{}
-		}
-		// Other processes of the run may have outlived its first process, but not the machine.
-		run.SeenToEnd = run.Outcome == Lost && run.Holder != 0 && machineHasRebooted
+		run = interruptedRun(run, cancelled, alive)
 		if h.endRun(run, nil) == nil || run.Outcome != Lost {
 			continue
 		}
@@ -154,4 +152,21 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	if lost > maxLostLogged {
 		log.Warn("more runs were lost", "more", lost-maxLostLogged)
 	}
+}
+
+// interruptedRun returns the final record of a run that has ended without its agent.
+func interruptedRun(run Run, cancelled Cancellation, alive time.Time) Run {
+	machineHasRebooted := run.Process != nil && run.Process.IsOfEarlierBoot()
+	run.markLost()
+	// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
+	run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
+	if ending := cancelled.Code; ending != "" {
+		run.Code, run.FailReason = ending, cancelled.Text
+	}
+	if run.Code != Unobserved && run.Code != OutOfContact {
+		run.Outcome, run.PollUntil = Cancelled, time.Time{}
+	}
+	// Other processes of the run may have outlived its first process, but not the machine.
+	run.SeenToEnd = run.Outcome == Lost && run.Holder != 0 && machineHasRebooted
+	return run
 }

@@ -4,9 +4,10 @@ import "slices"
 
 // A job with "poll" can run hundreds of times before it has a result. Its polls have their own lists, so they displace
 // only other polls. Queries for the recent runs leave them out, and queries about a firing include them.
+// Skipped runs are kept in the same lists.
 
 // IsPoll reports whether the run has ended without a result, and the job is polled again.
-func (r *Run) IsPoll() bool { return r.Outcome != "" && !r.PollUntil.IsZero() }
+func (r *Run) IsPoll() bool { return r.Outcome != "" && r.Outcome != Skipped && !r.PollUntil.IsZero() }
 
 // IsCheck reports whether a user has run a polling job without a firing, and the answer was "not yet". Such a run says
 // nothing about the job's health.
@@ -31,10 +32,10 @@ func runLists(job, host string) [4]string {
 	return [4]string{job, hostList(job, host), pollList(job), hostList(pollList(job), host)}
 }
 
-// Polls returns the recent polls of a job on any node, oldest first. The runs must not be changed.
+// Polls returns the recent polls and skipped runs of a job on any node, oldest first. The runs must not be changed.
 func (h *DB) Polls(job string) []*Run { return h.polls(job, "") }
 
-// Polls returns the node's recent polls of a job.
+// Polls returns the node's recent polls and skipped runs of a job.
 func (h Host) Polls(job string) []*Run { return h.polls(job, h.node) }
 
 func (h *DB) polls(job, nodeFilter string) []*Run {
@@ -55,7 +56,7 @@ func OpenPolls(polls, runs []*Run) (open []*Run) {
 	kept := DefaultLimits().RunsPerJob
 	for i, poll := range polls {
 		resultMayBeDropped := len(runs) >= kept && poll.FinishedAt.Before(runs[len(runs)-kept].FinishedAt)
-		if !resultMayBeDropped && !slices.ContainsFunc(polls[i+1:], poll.isContinuedBy) && !slices.ContainsFunc(runs, poll.isContinuedBy) {
+		if poll.IsPoll() && !resultMayBeDropped && !slices.ContainsFunc(polls[i+1:], poll.isContinuedBy) && !slices.ContainsFunc(runs, poll.isContinuedBy) {
 			open = append(open, poll)
 		}
 	}

@@ -233,7 +233,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 	since := make(map[string]time.Time)
 	eachOldest(h.records, h.annotations, func(_ string, _ uint64, r Record) {
 		at := r.Time()
-		if r.Run != nil && r.Run.IsPoll() { // The firing also has a final record.
+		if r.Run != nil && r.Run.IsAside() { // The firing also has a final record.
 			return
 		}
 		if r.Run != nil {

@@ -25,6 +25,8 @@ const (
 	Lost Outcome = "lost"
 	// NotYet is an attempt of a job with "poll" that has found nothing or was interrupted, and that will be repeated.
 	NotYet Outcome = "not-yet"
+	// Skipped is a run whose condition has said that there is nothing to do. See Run.MarkSkipped.
+	Skipped Outcome = "skipped"
 )
 
 // Run is one finished run, or one that was given up before it started.
@@ -49,6 +51,11 @@ type Run struct {
 	Values *RunValues `json:"values,omitempty"`
 	// PollUntil is the deadline of the polling. It is set only if the job is polled again unless this run has a result.
 	PollUntil time.Time `json:"poll_until,omitzero"`
+
+	// SkippedFiring is the firing of a skipped run, for display.
+	SkippedFiring time.Time `json:"skipped_firing,omitzero"`
+	// Cleanup is nil unless the run had a cleanup.
+	Cleanup *CleanupResult `json:"cleanup,omitempty"`
 
 	// Code says why the run was cancelled, lost or interrupted.
 	Code Ending `json:"code,omitempty"`
@@ -113,6 +120,8 @@ type Run struct {
 	// the fencing token of the firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
+	// InCondition is set for a run in progress whose command has not started yet. It does not disprove a missed firing.
+	InCondition bool `json:"in_condition,omitempty"`
 	// OutputFile is the file to which a run in progress writes its values, or "".
 	OutputFile string `json:"output_file,omitempty"`
 	// Holder is the core.Holder to which the cluster granted the run. Successes omit it. See Grant.
@@ -206,7 +215,7 @@ func (r *Run) Grant() string {
 
 // markLost turns a run in progress into a lost run.
 func (r *Run) markLost() {
-	r.Process, r.Token, r.OutputFile = nil, 0, ""
+	r.Process, r.Token, r.OutputFile, r.InCondition = nil, 0, "", false
 	r.Outcome, r.Code = Lost, Unobserved
 	r.FinishedAt = r.StartedAt
 	r.FailReason = "the agent ended while the job was running"
@@ -274,7 +283,7 @@ func (x *Missed) Covers(firing time.Time) bool {
 
 // has reports whether a run is for one of the firings.
 func (x *Missed) has(run *Run) bool {
-	if !x.Covers(run.Firing) || run.Firing.IsZero() {
+	if !x.Covers(run.Firing) || run.Firing.IsZero() || run.InCondition {
 		return false
 	}
 	anyNodeCounts := x.Once && !run.HostJob

@@ -116,6 +116,9 @@ func (e *Entry) size() int {
 		if !r.PollUntil.IsZero() {
 			n += 50
 		}
+		if r.Outcome == Skipped || r.Cleanup != nil || r.InCondition {
+			n += 60 + textSize(r.CleanupFailure())
+		}
 		for _, limit := range r.Uses {
 			n += 32 + textSize(limit.Name)
 		}

@@ -17,7 +17,10 @@ import (
 type Job struct {
 	Name    string // Name is unique and printable, and has 1 to 128 characters.
 	Command Command
-	Shell   string // Shell runs Command.Line. If it is "", the platform's default shell does.
+	// Condition and Cleanup are the keys if and finally. Their Line is "" if the job lacks them.
+	Condition Command `json:",omitzero"`
+	Cleanup   Command `json:",omitzero"`
+	Shell     string  // Shell runs Command.Line. If it is "", the platform's default shell does.
 	// Script is nil unless the job has that key. Files includes the script, and is nil if the job has no files.
 	Script *Script       `json:",omitempty"`
 	Files  *jobfiles.Set `json:",omitempty"`
@@ -152,6 +155,9 @@ type Job struct {
 	Poll      *Poll `json:",omitempty"` // If Poll is set, Retry is the result of Poll.Retry.
 
 	SLA SLA
+	// AlertAfter delays the alerts about failed, lost and missed firings. OwnAlertAfter is set if the job sets that key itself.
+	AlertAfter    time.Duration `json:",omitempty"`
+	OwnAlertAfter bool          `json:",omitempty"`
 
 	Implied Implied `json:"-"`
 

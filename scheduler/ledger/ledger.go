@@ -84,7 +84,7 @@ func (c *Chain) startsWithoutFiring(j *Job) (entries []Entry) {
 		entries = append(entries, e)
 	}
 	for _, run := range j.Runs {
-		hasEnded := run.Outcome != "" && !run.IsPoll() && !run.IsCheck()
+		hasEnded := run.Outcome != "" && !run.IsAside() && !run.IsCheck()
 		if run.Firing.IsZero() && hasEnded && run.Outcome != history.Success && !run.CancelledByUser() {
 			add(Entry{Cause: Failed, Run: run, Failure: run, Failures: countFailures(run), At: run.FinishedAt}, Began(run))
 		}

@@ -54,6 +54,7 @@ const (
 	CodeAfter            = "after"             // The jobs before the step have ended.
 	CodeUpstream         = "upstream-failed"   // A job before the step did not succeed.
 	CodeLastFailed       = "last-failed"       // The newest run of the job did not succeed.
+	CodeCondition        = "condition"         // The job's condition has skipped the run.
 	CodeManual           = "manual"            // A user started the job, even as its boot run, or cancelled its retry.
 	CodePaused           = "paused"            // A pause prevented the start.
 	CodeCron             = "cron"              // A running cron daemon reads the entry too.

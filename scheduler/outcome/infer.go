@@ -83,7 +83,7 @@ func (in *Input) inferredRun() *history.Run {
 		*run = *in.Known.Attempt
 	}
 	run.Inferred = true
-	run.Uses, run.OutputFile = nil, ""
+	run.Uses, run.OutputFile, run.InCondition = nil, "", false
 	run.Outcome, run.FailReason = in.inferredResult(run)
 	run.Code, run.Failure, run.SeenToEnd = "", history.RuleFailure{}, false
 	if run.Outcome == history.Lost || run.Outcome == history.Cancelled {

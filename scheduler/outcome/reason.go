@@ -173,6 +173,8 @@ func (in *Input) whySkipped() election.Decision {
 		return in.StillRunning
 	case core.LastFailed:
 		return explained(CodeLastFailed, LastFailedText)
+	case core.Unmet:
+		return explained(CodeCondition, ConditionText)
 	case core.Upstream:
 		return explained(CodeUpstream, in.whyUpstream())
 	default:
@@ -220,6 +222,8 @@ func (in *Input) whyRetryWasAbandoned() string {
 	switch {
 	case in.Cause == core.Superseded:
 		return "a newer firing of the job started"
+	case in.Cause == core.Unmet:
+		return ConditionText
 	case in.Cause == core.CancelledByUser:
 		return "a user cancelled it"
 	case in.Cause == core.Released:

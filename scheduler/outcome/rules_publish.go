@@ -18,6 +18,7 @@ var publishRules = []struct {
 	{"publish-other-nodes", isForOtherNodes, nothing},
 	{"publish-skipped", wasSkipped, recordSkip},
 	{"publish-abandoned", wasAbandoned, recordAbandoned},
+	{"publish-unmet", func(in *Input) bool { return in.Cause == core.Unmet }, recordSkippedRepair},
 	{"publish-missed", hasFiring, recordMiss},
 }
 
@@ -38,7 +39,8 @@ func nothing(*Input) Record { return Record{} }
 func HasOtherAuthor(o core.Outcome) bool {
 	if o.Holder != 0 {
 		isReplaced := o.Result == core.Cancelled && o.Cause == core.Superseded
-		return o.Cause != core.NoTrace && !isReplaced
+		isUnmet := o.Cause == core.Unmet && (o.Firing != 0 || o.Attempt > 1)
+		return o.Cause != core.NoTrace && !isReplaced && !isUnmet
 	}
 	return o.Result == core.Succeeded || o.Cause == core.Rejected || o.Cause == core.Resolved
 }
@@ -121,11 +123,21 @@ func codeOfAbandonedRetry(cause core.Cause) string {
 		return CodeCovered
 	case core.Released:
 		return election.CodeNoQuorum
+	case core.Unmet:
+		return CodeCondition
 	case core.CancelledByUser:
 		return CodeManual
 	default:
 		return CodeRemoved
 	}
+}
+
+// recordSkippedRepair implements "if a repair is skipped, the firing stays undone". The person who asked for it gets the answer,
+// so no hook is sent.
+func recordSkippedRepair(in *Input) Record {
+	record := Miss(in.Job, in.Agent, in.decision().With(DecidedMissed, CodeCondition, ConditionText))
+	record.Report = false
+	return record
 }
 
 func hasFiring(in *Input) bool { return in.Firing != 0 }

@@ -38,8 +38,12 @@ func (s Skip) Covers(firing time.Time) bool {
 // Reason explains the skip.
 func (s Skip) Reason() string { return skipTexts[s.Code] }
 
+// ConditionText is the reason of work that the job's condition has skipped.
+const ConditionText = "its condition (if) was not met"
+
 var skipTexts = map[string]string{
 	CodePaused:           PausedText,
+	CodeCondition:        ConditionText,
 	CodeCron:             CronText,
 	CodeRunning:          RunningText,
 	CodeLastFailed:       LastFailedText,

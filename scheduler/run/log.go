@@ -37,7 +37,8 @@ type Log struct {
 	follow int // open subscriptions
 }
 
-func newLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
+// NewLog returns an empty log for Spec.Log.
+func NewLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
 
 // Last returns the last n lines, at most LogLines.
 func (l *Log) Last(n int) []Line {
@@ -87,8 +88,8 @@ func (l *Log) signal() {
 	}
 }
 
-// end marks the log complete and gives back the memory it does not need.
-func (l *Log) end() {
+// End marks the log complete and gives back the memory it does not need.
+func (l *Log) End() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ended = true

@@ -54,7 +54,7 @@ func follow(t *testing.T, s *Subscription) (texts []string, lost int) {
 }
 
 func TestLogKeepsTheLastLines(t *testing.T) {
-	l := newLog()
+	l := NewLog()
 	l.pushTest(numbered(0, 2500)...)
 	lines := l.Last(LogLines)
 	require.Len(t, lines, LogLines, "kept lines")
@@ -64,7 +64,7 @@ func TestLogKeepsTheLastLines(t *testing.T) {
 	assert.Empty(t, l.Last(-1), "lines for a negative count")
 	assert.Len(t, l.Last(5000), LogLines, "lines for a count above the capacity")
 
-	l.end()
+	l.End()
 	s := l.Subscribe()
 	defer s.Close()
 	texts, lost := follow(t, s)
@@ -74,7 +74,7 @@ func TestLogKeepsTheLastLines(t *testing.T) {
 
 // TestReplayThenLive joins at many moments of a run and expects no gap, no duplicate.
 func TestReplayThenLive(t *testing.T) {
-	l := newLog()
+	l := NewLog()
 	const total = 6000 // within the lag limit of a follower
 	var wg sync.WaitGroup
 	type outcome struct {
@@ -97,7 +97,7 @@ func TestReplayThenLive(t *testing.T) {
 		}
 		l.pushTest(numbered(i, i+10)...)
 	}
-	l.end()
+	l.End()
 	wg.Wait()
 	for _, o := range outcomes {
 		if o.lost != 0 || len(o.texts) == 0 {
@@ -118,7 +118,7 @@ func TestReplayThenLive(t *testing.T) {
 }
 
 func TestSlowFollowerSkipsOldestLines(t *testing.T) {
-	l := newLog()
+	l := NewLog()
 	l.pushTest("first")
 	s := l.Subscribe()
 	defer s.Close()
@@ -129,7 +129,7 @@ func TestSlowFollowerSkipsOldestLines(t *testing.T) {
 
 	const total = followedLines + 5000
 	l.pushTest(numbered(0, total)...) // does not block on the follower
-	l.end()
+	l.End()
 	texts, lost := follow(t, s)
 	assert.Equal(t, 5000, lost, "lost lines")
 	require.Len(t, texts, followedLines, "received lines")
@@ -137,7 +137,7 @@ func TestSlowFollowerSkipsOldestLines(t *testing.T) {
 }
 
 func TestLogShrinksWithoutFollowers(t *testing.T) {
-	l := newLog()
+	l := NewLog()
 	s := l.Subscribe()
 	other := l.Subscribe()
 	l.pushTest(numbered(0, 5000)...)
@@ -146,7 +146,7 @@ func TestLogShrinksWithoutFollowers(t *testing.T) {
 	if len(l.queue.all()) != 5000 {
 		t.Errorf("%d lines for the other follower", len(l.queue.all()))
 	}
-	l.end()
+	l.End()
 	other.Close()
 	if len(l.queue.all()) != LogLines || l.Size() > LogLines*(int(reflect.TypeFor[Line]().Size())+16) {
 		t.Errorf("%d lines in %d bytes", len(l.queue.all()), l.Size())
@@ -161,7 +161,7 @@ func TestLogShrinksWithoutFollowers(t *testing.T) {
 
 func TestNextWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLog()
+		l := NewLog()
 		s := l.Subscribe()
 		errs := make(chan error, 1)
 		lines := make(chan []Line, 1)
@@ -203,7 +203,7 @@ func TestNextWaits(t *testing.T) {
 		<-errs
 		go next(t.Context())
 		idle()
-		l.end()
+		l.End()
 		if got, err := <-lines, <-errs; got != nil || !errors.Is(err, io.EOF) {
 			t.Errorf("lines %v, error %v", got, err)
 		}
@@ -211,7 +211,7 @@ func TestNextWaits(t *testing.T) {
 }
 
 func TestSubscribeAfterResumes(t *testing.T) {
-	l := newLog()
+	l := NewLog()
 	l.pushTest(numbered(0, 10)...)
 	first := l.Subscribe()
 	if _, _, err := first.Next(t.Context()); err != nil {
@@ -228,7 +228,7 @@ func TestSubscribeAfterResumes(t *testing.T) {
 	defer late.Close()
 	defer beyond.Close()
 	l.pushTest(numbered(20, 30)...)
-	l.end()
+	l.End()
 
 	resumed, lost := follow(t, again)
 	assert.Equal(t, numbered(10, 30), resumed, "lines after resuming")
@@ -242,9 +242,9 @@ func TestSubscribeAfterResumes(t *testing.T) {
 	assert.Equal(t, numbered(20, 30), newest, "lines from beyond the end")
 	assert.Zero(t, lost, "lost lines from beyond the end")
 
-	long := newLog()
+	long := NewLog()
 	long.pushTest(numbered(0, 2500)...)
-	long.end()
+	long.End()
 	cut := long.SubscribeAfter(100)
 	defer cut.Close()
 	if texts, lost := follow(t, cut); len(texts) != LogLines || lost != 1400 {

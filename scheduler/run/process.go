@@ -35,6 +35,7 @@ type Process struct {
 	settings settings
 	logger   logger
 	log      *Log
+	ownsLog  bool
 	streams  [2]*stream // by tag; nil: not captured
 	child    *child     // nil: not started
 	cgroup   cgroup.Group
@@ -116,7 +117,7 @@ func newProcess(spec *Spec) *Process {
 	p := &Process{
 		settings: spec.settings(),
 		logger:   logger{spec.Logger, spec.JobName},
-		log:      newLog(),
+		log:      spec.Log,
 		ending:   make(chan struct{}),
 		killed:   make(chan struct{}),
 		done:     make(chan struct{}),
@@ -124,6 +125,9 @@ func newProcess(spec *Spec) *Process {
 		beforeSignal: spec.BeforeSignal,
 		awaitsWrites: spec.AwaitWrites,
 		remote:       spec.Remote,
+	}
+	if p.ownsLog = p.log == nil; p.ownsLog {
+		p.log = NewLog()
 	}
 	if p.remote != nil {
 		p.following, p.stopFollowing = context.WithCancel(context.Background())
@@ -158,7 +162,14 @@ func (p *Process) fail(spec *Spec, err error) {
 	p.result.Stdout.Captured = spec.CaptureStdout
 	p.result.Stderr.Captured = spec.CaptureStderr
 	p.exited, p.over = true, true
-	p.log.end()
+	p.publish()
+}
+
+// publish announces that the Result is complete.
+func (p *Process) publish() {
+	if p.ownsLog {
+		p.log.End()
+	}
 	close(p.done)
 }
 
@@ -263,8 +274,7 @@ func (p *Process) finish(e exit, notes []string) {
 		notes = append(notes, survivorNote)
 	}
 	r.Notes = append(r.Notes, notes...)
-	p.log.end()
-	close(p.done)
+	p.publish()
 }
 
 // logger is an hclog.Logger that may be nil.

@@ -53,6 +53,8 @@ type Spec struct {
 	// MaskUncaptured makes the streams that are not captured pass through this process, so that their Secrets are
 	// replaced too. Their lines are re-emitted without a prefix, and are neither retained nor recorded.
 	MaskUncaptured bool
+	// Log, if set, is used instead of a new log, and stays open when the process ends. Consecutive processes can share it.
+	Log *Log
 	// Recorder gets every captured line; it may be nil.
 	Recorder Recorder
 

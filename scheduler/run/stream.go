@@ -125,7 +125,7 @@ func (s *stream) rest() *stream {
 	_ = s.file.SetReadDeadline(time.Time{}) // The file has accepted the deadline of the cut.
 	return &stream{
 		name: s.name, job: s.job, format: s.format, max: s.max, out: s.out, logger: s.logger, verbatim: s.verbatim,
-		tempDir: s.tempDir, secrets: s.secrets, log: newLog(), done: make(chan struct{}), file: relay(s.file),
+		tempDir: s.tempDir, secrets: s.secrets, log: NewLog(), done: make(chan struct{}), file: relay(s.file),
 	}
 }
 

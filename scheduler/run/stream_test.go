@@ -31,7 +31,7 @@ func feedStream(spec Spec, name string, input []byte, cuts []int) (s *stream, lo
 	}
 	s.take(input)
 	s.finish()
-	log.end()
+	log.End()
 	return s, log, out.String()
 }
 

@@ -25,7 +25,7 @@ func (s series) class() int {
 	switch {
 	case s.Job == "":
 		return classNoJob
-	case s.Status == string(history.Success), s.Status == string(history.NotYet):
+	case s.Status == string(history.Success), isAside(s.Status):
 		return classSuccess
 	}
 	return classOther

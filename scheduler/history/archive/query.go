@@ -291,11 +291,11 @@ type Sum struct {
 }
 
 // Summary summarizes n consecutive periods that start at q.From. width is the length of a period, and must be positive.
-// Polls do not count.
+// Polls and skipped runs do not count.
 func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 	sums := make([]Sum, n)
 	add := func(at time.Time, status string, amount int64) {
-		if status == string(history.NotYet) || !q.selectsStatus(status) {
+		if isAside(status) || !q.selectsStatus(status) {
 			return
 		}
 		period := int(max(0, at.Sub(q.From)) / width)
@@ -331,4 +331,9 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 		}
 		return nil
 	})
+}
+
+// isAside is history.Run.IsAside for a status.
+func isAside(status string) bool {
+	return status == string(history.NotYet) || status == string(history.Skipped)
 }

@@ -62,7 +62,7 @@ func (d *laneDraft) add(s sample, gap time.Duration) {
 	took, _ := s.duration()
 	span := Span{Status: s.head.Status(), From: s.at, To: s.at.Add(took), Count: s.count()}
 	d.longest = max(d.longest, took)
-	if span.Status != string(history.Success) && span.Status != string(history.NotYet) {
+	if span.Status != string(history.Success) && !isAside(span.Status) {
 		d.unsuccessful += span.Count
 	}
 

@@ -22,7 +22,7 @@ type Total struct {
 func (a *Archive) Totals(q Query, byNode bool) ([]Total, error) {
 	tallies := make(map[string]*tally)
 	err := a.eachSample(q, func(s sample) {
-		if s.status == string(history.NotYet) {
+		if isAside(s.status) {
 			return
 		}
 		name := s.job
