@@ -200,6 +200,8 @@ func (w *world) parseJob(name JobID, settings []string) *testJob {
 			j.maxWaiting = w.parseNumber(value)
 		case "takes":
 			j.takes = w.parseDuration(value)
+		case "unmet":
+			j.unmet = w.parseNumber(value)
 		case "fails":
 			j.fails = w.parseNumber(value)
 		default:
@@ -317,7 +319,7 @@ var (
 		Late: "late", Down: "down", NoNode: "no node", ClockJump: "clock jump", Superseded: "superseded", Overflow: "overflow",
 		Changed: "changed", Moved: "moved", Fenced: "fenced", Paused: "paused", Running: "running", LastFailed: "last failed", Upstream: "upstream",
 		Rejected: "rejected", Resolved: "resolved", NoTrace: "no trace", CancelledByUser: "by user", JobMissing: "job missing",
-		Released: "released",
+		Released: "released", Unmet: "unmet",
 	}
 	replyNames = map[Reply]string{
 		Accepted: "accepted", Outdated: "outdated", NoSuchJob: "no such job", StillRunning: "still running", HasRun: "has run", MayHaveRun: "may have run",

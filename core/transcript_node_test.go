@@ -279,6 +279,9 @@ func (n *node) start(s Start) {
 	if j.fails > 0 {
 		j.fails--
 		r.result = Failed
+	} else if j.unmet > 0 {
+		j.unmet--
+		r.result = Skipped
 	}
 	if LaneOf(s.Chain) == Alone {
 		r.AloneSince = n.fallbacks[JobOf(s.Chain)].AloneSince(n.loop, s)
@@ -301,10 +304,15 @@ func (n *node) endRuns() (ended bool) {
 		r.RetryFollows = n.loop.NextAttempt(r.run, r.result, n.now) != 0
 		r.SeenToEnd = r.AloneSince == 0 && r.result != Cancelled && !n.loaded[r.run.Job].escapes()
 		if e, ok := n.journal[r.run]; ok {
-			e.Result, e.EndedAt = r.result, n.now
+			e.Result, e.EndedAt, e.Unmet = r.result, n.now, r.result == Skipped
 			n.journal[r.run] = e
 		}
-		n.loop.Ended(r.run, r.result, n.now)
+		if r.result == Skipped {
+			r.Firing = 0 // The record of a skipped run has no firing.
+			n.loop.ConditionUnmet(r.run, n.now)
+		} else {
+			n.loop.Ended(r.run, r.result, n.now)
+		}
 		n.clusterChanged()
 		ended = true
 	}

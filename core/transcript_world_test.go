@@ -42,6 +42,7 @@ type testJob struct {
 	takes        Time
 	cancelTakes  Time
 	fails        int  // so many of its first runs
+	unmet        int  // its condition skips so many of the runs after those
 	failsForGood bool // its failures are not retried, as with a final exit code
 	unkillable   bool // its node cannot tell whether all its processes have ended
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/shell"
@@ -56,10 +57,11 @@ func (s subject) failureAdvice(run *Failure) string {
 
 // FailureOfRemovedJob returns the message about a run that has failed after its job was removed or renamed.
 func FailureOfRemovedJob(run *history.Run) Problem {
+	causes := slices.DeleteFunc([]string{run.Cause(), run.CleanupFailure()}, func(cause string) bool { return cause == "" })
 	return Problem{Past: true, HostJob: run.HostJob, Hosts: []string{run.Node}, PerHost: run.Holder == 0, OpenProblem: api.OpenProblem{
 		Key: Key(api.ConditionFailing, run.Job, run.Node, run.ID), Kind: api.ConditionFailing, Code: api.CodeJobRemoved,
 		Job: run.Job, Node: run.Node, RunID: run.ID, Since: api.At(run.FinishedAt),
-		Cause:  failureText(run.Node, run.Cause()) + "; the job was removed or renamed during the run",
+		Cause:  failureText(run.Node, strings.Join(causes, "; ")) + "; the job was removed or renamed during the run",
 		Repair: "To see the run: yacron2 runs " + shell.Join("-job="+run.Job),
 	}}
 }

@@ -145,6 +145,13 @@ func (s *script) apply(words []string) {
 		s.misses = append(s.misses, history.Missed{Job: cmp.Or(options["job"], "j"), Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
 	case "skipped":
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
+	case "unmet":
+		for at := period.First; !at.After(period.Last); at = at.Add(time.Hour) {
+			run := &history.Run{Job: "j", Node: node, Firing: at, StartedAt: at, FinishedAt: at}
+			run.MarkSkipped("")
+			s.runs, s.limits.LastSkip = append(s.runs, run), at
+			s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: at, Code: scheduler.CodeCondition})
+		}
 	case "blocked", "passed-over":
 		job := cmp.Or(options["job"], "j")
 		skip := scheduler.Skip{Firing: period.First, Node: node, Code: scheduler.CodeUpstream, Blocked: event == "blocked", RepeatedAt: s.time(options["repeat"])}
@@ -231,6 +238,9 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	if options["badSource"]+options["missing"] != "" {
 		run.Values = &history.RunValues{BadSource: options["badSource"], Missing: options["missing"]}
 	}
+	if failure, hasCleanup := options["cleanup"]; hasCleanup {
+		run.Cleanup = &history.CleanupResult{Failure: failure}
+	}
 	run.Code, run.PollUntil = history.Ending(options["code"]), s.time(options["until"])
 	run.Attempt, _ = strconv.Atoi(cmp.Or(options["attempt"], "1"))
 	switch event {
@@ -276,6 +286,8 @@ func (s *script) timeline() health.Timeline {
 		isFollowed := run.Node == "a" || !s.policy().PerHost
 		switch {
 		case run.Job != "j":
+		case run.Outcome == history.Skipped:
+			t.Firings.Skipped = append(t.Firings.Skipped, run)
 		case run.IsPoll():
 			t.Polls = append(t.Polls, run)
 		case run.Outcome == "":
@@ -385,8 +397,10 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 	if c := verdict.Health().Condition(api.ConditionFailing); c != nil && c.Failures > 1 && d.HasArg("verbose") {
 		lines = append(lines, fmt.Sprintf("  %d failures since %v", c.Failures, c.Since.Sub(midnight)))
 	}
-	if waiting := verdict.Health().Condition(api.ConditionWaiting); waiting != nil {
-		lines = append(lines, "waiting: "+waiting.Detail)
+	for _, kind := range []string{api.ConditionWaiting, api.ConditionSkipped} {
+		if remark := verdict.Health().Condition(kind); remark != nil {
+			lines = append(lines, kind+": "+remark.Detail)
+		}
 	}
 	text := cmp.Or(strings.Join(lines, "\n"), "passing")
 	if d.HasArg("next") {

@@ -27,7 +27,7 @@ const maxOrphans, maxOrphansPerNode = 1000, 100
 
 // rememberOrphan remembers a failure that no job's health will show.
 func (b *recordSet) rememberOrphan(r *Run) {
-	hasFailed := r.Outcome == Failure || r.Outcome == Lost || r.IsDroppedRetry()
+	hasFailed := r.Outcome == Failure || r.Outcome == Lost || r.IsDroppedRetry() || r.CleanupFailure() != ""
 	if r.Outlived != JobRemoved || !hasFailed {
 		return
 	}

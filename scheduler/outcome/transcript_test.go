@@ -22,6 +22,7 @@ var settings = map[string]func(*scene){
 	"lost": ended(core.Lost, core.NoTrace), "superseded": ended(core.Cancelled, core.Superseded),
 	"down": ended(core.Missed, core.Down), "removed": ended(core.Missed, core.Changed), "fenced": ended(core.Unknown, core.Fenced),
 	"paused": ended(core.Skipped, core.Paused), "blocked": ended(core.Blocked, core.Upstream),
+	"unmet": ended(core.Skipped, core.Unmet), "unmet-repair": ended(core.Missed, core.Unmet),
 
 	"retry":     func(s *scene) { s.Attempt = 2 },
 	"on-a":      func(s *scene) { s.Holder, s.HolderNode = 1, "a" },
