@@ -74,9 +74,12 @@ func TestStateRefusesARepairWhoseNodeLacksTheRecords(t *testing.T) {
 	}
 }
 
-// A state combines the oldest of many requests. The second node has the record of the newest request among them, but has
-// missed the others and cannot ask for them. It must not repeat them, even with -lost.
-func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
+// refusedForGap is the reason for which a node with a gap leaves a firing alone.
+const refusedForGap = "it may have been repaired during a gap in this node's records"
+
+// playRepairInGap lets the twelve firings of minute 1 fail on a lease store. The first node repairs the oldest of them, and the
+// second node never receives the record of that repair.
+func playRepairInGap(t *testing.T, then func(f *fleet, term *terminal, first, second *node)) {
 	testutil.Costly(t)
 	term := newTerminal(t)
 	term.pause = 100 * time.Millisecond
@@ -101,12 +104,45 @@ func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
 		term.expect(first, "repair -from "+firing+" -to "+firing, 0, "Repaired 1 of 1")
 		sleep(recordsLag)
 		second.running.unread.Store(false)
+		then(f, term, first, second)
+	})
+}
+
+// startsOfFiring returns the processes of the firing that was due at the given time after the start of the simulation.
+func (f *fleet) startsOfFiring(due time.Duration) []*process {
+	return slices.DeleteFunc(f.startsSince(0), func(p *process) bool { return p.firing.Sub(f.began) != due })
+}
+
+// A state combines the oldest of many requests. The second node has the record of the newest request among them, but has
+// missed the others and cannot ask for them. It must not repeat them, even with -lost.
+func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
+	playRepairInGap(t, func(f *fleet, term *terminal, first, second *node) {
+		firing := f.minute(1)
 		term.expect(first, "repair -from "+firing, 0, "Repaired 11 of 11")
 		sleep(2 * scheduler.RecordsSettle)
 
-		term.expect(second, "repair -lost -from "+firing+" -to "+firing, 1, "it may have been repaired during a gap in this node's records")
-		isOther := func(p *process) bool { return p.firing.Sub(w.began) != time.Minute }
-		assert.Len(t, slices.DeleteFunc(f.startsSince(0), isOther), 2, "the failed run and its repair")
+		term.expect(second, "repair -lost -from "+firing+" -to "+firing, 1, refusedForGap)
+		assert.Len(t, f.startsOfFiring(time.Minute), 2, "the failed run and its repair")
+	})
+}
+
+// The combined requests also span a firing that nobody has repaired. The second node refuses that firing only until the
+// state has forgotten the requests.
+func TestRepairWorksAnHourAfterAGap(t *testing.T) {
+	playRepairInGap(t, func(f *fleet, term *terminal, first, second *node) {
+		const leftOut = 65 * time.Second
+		at := func(due time.Duration) string { return f.began.Add(due).UTC().Format(time.RFC3339) }
+		term.expect(first, "repair -from "+at(leftOut+5*time.Second), 0, "Repaired 10 of 10")
+		sleep(2 * scheduler.RecordsSettle)
+
+		repair := "repair -lost -from " + at(leftOut) + " -to " + at(leftOut)
+		term.expect(second, repair, 1, refusedForGap)
+		assert.Len(t, f.startsOfFiring(leftOut), 1, "runs after the refusal")
+
+		second.running.pageless.Store(false)
+		sleep(time.Hour)
+		term.expect(second, repair, 0, "Repaired 1 of 1")
+		assert.Len(t, f.startsOfFiring(leftOut), 2, "the failed run and its repair")
 	})
 }
 
