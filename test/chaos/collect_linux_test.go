@@ -65,11 +65,15 @@ func (r *run) receiveReport(_ http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// watchHistory collects records before newer ones displace them.
+// watchHistory collects records before newer ones displace them, or a node loses its disk.
 func (r *run) watchHistory() {
-	r.every(10*time.Second, func() {
+	const interval = 10 * time.Second
+	r.every(interval, func() {
 		for _, n := range r.up(r.setup.Nodes) {
 			r.collect(n, false)
+		}
+		for _, n := range r.up(r.setup.Nodes) {
+			r.collectSkips(n, now().Add(-2*interval), now())
 		}
 	})
 }

@@ -25,6 +25,10 @@
 //
 // # Jobs and checks
 //
+// Every firing needs a process or a record. The checker asks the nodes about each firing without a result, and the reason of
+// each skip must have been true: a pause, a different run, a failure, or a change of the chain. The record of a skip may be
+// absent only if a disk can have lost it.
+//
 // "yacron2 audit" must find nothing on any node. After the faults, no problem may stay open, except that of a job that
 // still fails. Every cluster also has spread jobs, and retries that must leave their node.
 //
@@ -39,9 +43,9 @@
 // One job fails whenever a file exists, and the checker keeps running "yacron2 repair" through two nodes at once. A
 // firing may start again only after it has failed. It also tries to dismiss every fifth firing. After the faults, the
 // checker adds -lost. Every other firing must then succeed, unless all nodes of a lease store decline it because of gaps in
-// their records. The standing that the nodes report for each firing must agree with what the job has written. This job is
-// omitted in the same setups, and where nodes lose their disks or drop packets. TestRepairsFinishEachFiringOnce in
-// test/agentsim also checks chains, Forbid and EveryNode.
+// their records. TestRepairWorksAnHourAfterAGap in test/agentsim checks that such a refusal ends. The standing that the nodes
+// report for each firing must agree with what the job has written. This job is omitted in the same setups, and where nodes
+// lose their disks or drop packets. TestRepairsFinishEachFiringOnce in test/agentsim also checks chains, Forbid and EveryNode.
 //
 // Runs of three minutes, the default, also check onProblem, except with +tiny, +volatile and +soak. One job hangs, a
 // step is retried forever, the receiver answers with errors, and the sending node loses its secret. Every gap in a

@@ -116,24 +116,8 @@ func (r *run) collectBlocked(n *testcluster.Node) {
 		})
 		for _, s := range chain.Steps {
 			if s.State == api.StepSkipped {
-				r.collectMove(n, s.Name, round)
+				_ = r.collectSkip(n, s.Name, round) // The next pass asks again.
 			}
 		}
-		r.collectMove(n, movingJob, round) // The job may have left the chain by now.
 	}
-}
-
-// collectMove notes a firing if the node has a record that the job was skipped because it was in a different chain.
-func (r *run) collectMove(n *testcluster.Node, job string, round time.Time) {
-	why, _ := n.Client.Why(r.ctx, job, round) // after an error it has no decisions
-	i := slices.IndexFunc(why.Decisions, func(d api.Decision) bool { return d.Outcome == "skipped" && d.Code == "removed" })
-	if i < 0 {
-		return
-	}
-	skip := judge.Skip{Firing: round, At: why.Decisions[i].At.UTC()}
-	r.withEvidence(func(e *judge.Evidence) {
-		if !slices.Contains(e.Moved[job], skip) {
-			e.Moved[job] = append(e.Moved[job], skip)
-		}
-	})
 }

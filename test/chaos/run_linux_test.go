@@ -78,7 +78,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r.deployments = map[string]int{}
 	r.namings = map[string]naming{}
 	r.evidence.StillOpen = map[string][]api.OpenProblem{}
-	r.evidence.Moved = map[string][]judge.Skip{}
+	r.evidence.Skips = map[string][]judge.Skip{}
 	r.evidence.Delays = map[string]time.Duration{}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
@@ -257,11 +257,14 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 
 // settle judges the evidence repeatedly, until there is no finding or the time is up.
 func (r *run) settle() (*judge.Evidence, []judge.Finding) {
+	var from, to time.Time
+	r.withEvidence(func(e *judge.Evidence) { from, to = e.From, e.To })
 	for pass := 1; ; pass++ {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
 			r.collectDisplaced(n)
+			r.collectSkips(n, from, to)
 			if !n.Confined {
 				r.collectBlocked(n)
 				r.audit(n)

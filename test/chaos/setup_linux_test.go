@@ -99,7 +99,7 @@ func parseSetup(name string) (setup, error) {
 		case options == "soak" && s.gossip():
 			s.soak = true
 			// The other rules are written for the usual workload.
-			s.Rules = []string{judge.AgentFailed, judge.RanTwice, judge.UnrecordedFiring}
+			s.Rules = []string{judge.AgentFailed, judge.RanTwice, judge.UnrecordedFiring, judge.WrongSkip}
 		default:
 			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; test/README.md lists the options", name, option)
 		}

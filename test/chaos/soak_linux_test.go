@@ -112,6 +112,7 @@ func beginRound(e *judge.Evidence) {
 	e.From = e.To
 	e.Reports = nil
 	clear(e.Shown)
+	clear(e.Skips)
 	clear(e.Final)
 }
 

@@ -189,12 +189,13 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 // skippedByMove reports whether a job has a record that it was skipped in a round from before it joined the chain. A
 // reload must have moved that job after the round was due, and before the record was written.
 func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
-	return slices.ContainsFunc(e.Moved[j.Name], func(skip Skip) bool {
+	return slices.ContainsFunc(e.Skips[j.Name], func(skip Skip) bool {
 		explains := func(reload Fault) bool {
 			stored := e.undisturbedFor(e.Setup.Failover, anyNode, reload.To, outages...)
 			return slices.Contains(reload.Moves, j.Name) && stored.After(round)
 		}
-		return skip.Firing.Equal(round) && slices.ContainsFunc(e.faults(anyNode, e.From, skip.At, Reload), explains)
+		isMove := skip.Code == skipMoved && skip.Firing.Equal(round)
+		return isMove && slices.ContainsFunc(e.faults(anyNode, e.From, skip.At, Reload), explains)
 	})
 }
 

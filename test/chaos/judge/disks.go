@@ -23,8 +23,8 @@ func (e *Evidence) awaitsDiskTooLong(j Job, firing time.Time, node string) bool 
 // does not know which processes are running, how runs have ended, or which messages were sent.
 func RulesWithoutReserve() []string {
 	return []string{
-		AgentFailed, RanTwice, "wrong-start", "ran-in-pause", UnrecordedFiring, NotRun, "not-run-anywhere", "not-run-on-node", NoCatchUp,
-		"false-miss", "false-record", "unrecorded-run", "nodes-disagree", "audit", "chain-stalled", "false-report", "problem-stays",
+		AgentFailed, RanTwice, "wrong-start", "ran-in-pause", UnrecordedFiring, WrongSkip, NotRun, "not-run-anywhere", "not-run-on-node",
+		NoCatchUp, "false-miss", "false-record", "unrecorded-run", "nodes-disagree", "audit", "chain-stalled", "false-report", "problem-stays",
 	}
 }
 

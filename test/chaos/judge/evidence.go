@@ -54,9 +54,8 @@ type Evidence struct {
 	Final map[string]map[string]Records
 	// Blocked has the rounds in which a node has shown a step as blocked, by job. It is empty without edits.
 	Blocked map[string][]time.Time
-	// Moved has the firings that a node has recorded as skipped because their job was in a different chain, by job. It
-	// is empty without edits.
-	Moved map[string][]Skip
+	// Skips has the skips that any node has shown, by job. Those of steps are collected only with edits.
+	Skips map[string][]Skip
 	// Delays has the delay that each node shows for the job with splay.
 	Delays map[string]time.Duration
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
@@ -231,11 +230,6 @@ type Link [2]string
 // LinkBetween returns the link between two nodes.
 func LinkBetween(a, b string) Link { return Link{min(a, b), max(a, b)} }
 
-// Skip is a node's record that it has skipped a firing.
-type Skip struct {
-	Firing, At time.Time
-}
-
 // The values of Request.Action, besides api.Approve and api.Reject.
 const (
 	Pause         = "pause" // on all nodes
@@ -351,9 +345,12 @@ func (e *Evidence) needsMajority(j Job) bool {
 }
 
 // firings returns the judged firings of a job.
-func (e *Evidence) firings(j Job) []time.Time {
+func (e *Evidence) firings(j Job) []time.Time { return j.firingsBetween(e.From, e.To) }
+
+// firingsBetween returns the firings after from, up to and including to.
+func (j Job) firingsBetween(from, to time.Time) []time.Time {
 	var due []time.Time
-	for at := e.From.Truncate(j.Period).Add(j.Period); j.Period > 0 && !at.After(e.To); at = at.Add(j.Period) {
+	for at := from.Truncate(j.Period).Add(j.Period); j.Period > 0 && !at.After(to); at = at.Add(j.Period) {
 		due = append(due, at)
 	}
 	return due

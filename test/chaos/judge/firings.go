@@ -27,74 +27,6 @@ func (e *Evidence) ran(j Job, firing time.Time, node string) bool {
 	return len(e.attempts(j, firing, node)) > 0
 }
 
-// mayBeSkipped reports whether a pause, another run or a chain may have skipped a firing. Skips are not among the records
-// that nodes show.
-func (e *Evidence) mayBeSkipped(j Job, firing time.Time) bool {
-	mayBeBlocked := j.Joins != "" && !e.recorded(e.job(j.Joins), firing, anyNode, api.OutcomeSuccess)
-	return mayBeBlocked || e.mayBePaused(j, firing) || e.mayBeForbidden(j, firing) ||
-		e.mayBeReplaced(j, firing) || e.mayFollowFailure(j, firing) || e.skippedByMove(j, firing)
-}
-
-// decided returns the latest time at which a firing can have been started or skipped.
-func (e *Evidence) decided(j Job, firing time.Time) time.Time {
-	if soon := firing.Add(slack); e.steady(firing, soon) {
-		return soon
-	}
-	return e.noticed(anyNode, firing.Add(j.Deadline), Freeze, Stall)
-}
-
-// mayBeForbidden reports whether an agent may have taken a Forbid job for running when it decided on a firing.
-func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
-	if !j.Forbid {
-		return false
-	}
-	if e.mayAwaitSlowGrant(j, firing) || e.mayAwaitSlowRetry(j, firing) {
-		return true
-	}
-	decided := e.decided(j, firing)
-	runs := filter(slices.Concat(e.unusedGrants(j, firing), e.runsOf(j.Name)), func(r Run) bool { return r.Start.Before(decided) })
-	slices.Reverse(runs) // The newest run usually has the answer.
-	return slices.ContainsFunc(runs, func(r Run) bool {
-		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
-		if !e.steady(r.Start, known) {
-			known = e.undisturbedFor(e.Setup.Failover, r.Node, known, downs...) // The node needs a majority to store the end.
-			known = e.afterLossOfMajority(r.Node, known)
-		}
-		return known.After(firing)
-	})
-}
-
-// unusedGrants returns a Run for each firing before the given one that may have been granted without getting a process.
-// The other nodes cannot tell such a grant from a run.
-func (e *Evidence) unusedGrants(j Job, before time.Time) (grants []Run) {
-	add := func(node string, firing time.Time) {
-		if firing.Before(before) && len(e.attempts(j, firing, node)) == 0 {
-			grants = append(grants, Run{Job: j.Name, Node: node, Start: firing, End: e.decided(j, firing)})
-		}
-	}
-	for _, s := range e.Shown[j.Name].Runs {
-		if s.Outcome == api.OutcomeLost {
-			add(s.Node, s.Firing.Time)
-		}
-	}
-	// A node that is cut off or frozen while it writes a grant gives the grant back when it returns. The firing is missed
-	// only then. If the clock jumps ahead, the node records the miss at once, but with a later date.
-	for _, m := range e.Shown[j.Name].Missed {
-		for _, node := range e.Setup.Nodes {
-			if e.mayHaveHeldGrant(node, m, Cut, Freeze, WrongClock) {
-				add(node, m.Firing.Time)
-			}
-		}
-	}
-	return grants
-}
-
-// mayHaveHeldGrant reports whether a fault hit a node just after a firing, and the miss was recorded only after that fault.
-func (e *Evidence) mayHaveHeldGrant(node string, m api.Missed, kinds ...Kind) bool {
-	heldUntilReturn := func(f Fault) bool { return !f.From.Before(m.Firing.Time) && m.At.After(f.Undoing) }
-	return slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), kinds...), heldUntilReturn)
-}
-
 // covers reports whether a record of missed firings includes a firing.
 func covers(m api.Missed, j Job, firing time.Time, node string) bool {
 	return within(firing, cmp.Or(m.First.Time, m.Firing.Time), m.Firing.Time) && j.countsFor(m.Node, node)
@@ -120,13 +52,13 @@ func unrecordedFiring(e *Evidence) Verdict {
 	var v Verdict
 	for _, j := range e.Jobs {
 		for firing, node := range e.due(j) {
-			if e.ran(j, firing, node) || e.mayBeSkipped(j, firing) {
+			if e.ran(j, firing, node) {
 				continue
 			}
 			v.Cases++
 			failedToStart := e.recorded(j, firing, node, api.OutcomeFailure) // The rule false-record judges whether that is true.
 			recorded := failedToStart || len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost)
-			if !recorded && !e.missMayBeWiped(j, firing, node) {
+			if !recorded && !e.skipped(j, firing, node) && !e.missMayBeWiped(j, firing, node) {
 				v.add(j.Name, firing, node, firing, "did not run, and no node has a record of it")
 			}
 		}

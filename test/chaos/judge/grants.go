@@ -80,7 +80,7 @@ func (e *Evidence) mayAwaitUnusedGrant(j Job, firing time.Time) bool {
 }
 
 // mayAwaitSlowGrant is like mayAwaitUnusedGrant for a node with slow links. Such a node can be granted a firing until its
-// starting deadline, and learns of the grant too late to use it. The rule audit still demands a record of each skip.
+// starting deadline, and learns of the grant too late to use it.
 func (e *Evidence) mayAwaitSlowGrant(j Job, firing time.Time) bool {
 	return slices.ContainsFunc(e.Shown[j.Name].Missed, func(m api.Missed) bool {
 		if isPending := m.Firing.Before(firing) && m.At.Add(slack).After(firing); !isPending {

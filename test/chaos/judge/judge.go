@@ -62,6 +62,7 @@ const (
 	AgentFailed      = "agent-failed"
 	RanTwice         = "ran-twice"
 	UnrecordedFiring = "unrecorded-firing"
+	WrongSkip        = "wrong-skip"
 	NotRun           = "not-run"
 	NoCatchUp        = "no-catch-up"
 	NoRetry          = "no-retry"
@@ -91,6 +92,7 @@ var rules = []rule{
 	{"stale-token", Safety, false, staleToken},
 
 	{UnrecordedFiring, Safety, true, unrecordedFiring},
+	{WrongSkip, Safety, true, wrongSkip},
 	{NotRun, Progress, true, notRun},
 	{"not-run-anywhere", Progress, true, notRunAnywhere},
 	{"not-run-on-node", Progress, true, notRunOnNode},

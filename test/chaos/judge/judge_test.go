@@ -139,11 +139,14 @@ func (w *world) moveDuringRun() *world {
 	return w.miss("mail", "it was pending when the job was moved to another chain, which may have run it")
 }
 
-// moved adds a record that a job was skipped because it was in a different chain.
-func (w *world) moved(job string) *world {
-	w.Moved = map[string][]Skip{job: {{Firing: at(60), At: at(65)}}}
+// skip adds a record that the firing of a job was skipped.
+func (w *world) skip(job, code string) *world {
+	w.Skips = map[string][]Skip{job: {{Firing: at(60), Code: code, Node: "a", At: at(65)}}}
 	return w
 }
+
+// moved adds a record that a job was skipped because it was in a different chain.
+func (w *world) moved(job string) *world { return w.skip(job, skipMoved) }
 
 // move adds a reload that moves a job to a different chain.
 func (w *world) move(job string, second float64) *world {
@@ -317,9 +320,10 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"not-run-anywhere", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
 		{"not-run-anywhere", func(w *world) { w.erase("prefer").miss("prefer", releasedGrant) }},
 		{"not-run", func(w *world) { w.erase("careful").careful(1, 0) }},
+		{"wrong-skip", func(w *world) { w.erase("careful").careful(1, 0).skip("careful", skipLastFailed) }},
 		{"not-run", func(w *world) { w.erase("replace") }},
-		{"not-run", func(w *world) { // as under Forbid
-			w.erase("replace").hang("a", 62, 0).run("replace", "a", 30, 1, 30, 0)
+		{"wrong-skip", func(w *world) { // as under Forbid
+			w.erase("replace").skip("replace", skipRunning).hang("a", 62, 0).run("replace", "a", 30, 1, 30, 0)
 			w.run("replace", "a", 120, 1, 120, 0)
 		}},
 		{"no-catch-up", func(w *world) { w.erase("all").miss("all", "").fault(Stop, 50, 70, "a", "b", "c") }},
@@ -425,13 +429,13 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a released retry":             func(w *world) { w.abandonRetry(releasedGrant).fault(Freeze, 63, 64, "b") },
 		"a retry after a slow clock":   func(w *world) { w.retryEarly().shiftClock("a", 60.5, -time.Hour) },
 		"a loss without the run's ID":  func(w *world) { w.reportLossWithoutID().fault(Wipe, 60.5, 75, "a") },
-		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
+		"a pause skips":                func(w *world) { w.erase("all").pause("all").skip("all", skipPaused) },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
-		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },
+		"Forbid skips":                 func(w *world) { w.erase("forbid").skip("forbid", skipRunning).run("forbid", "b", 0, 1, 59.5, 0) },
 		"Replace terminates":           func(w *world) { w.hang("a", 60, Terminated) },
-		"Replace skips":                func(w *world) { w.erase("replace").hang("b", 62, 0) },
+		"Replace skips":                func(w *world) { w.erase("replace").hang("b", 62, 0).skip("replace", skipRunningElsewhere) },
 		"a manual start runs beside":   func(w *world) { w.run("replace", "b", 0, 1, 60.5, 0) },
-		"a failure skips":              func(w *world) { w.erase("careful").careful(0, 1) },
+		"a failure skips":              func(w *world) { w.erase("careful").careful(0, 1).skip("careful", skipLastFailed) },
 		"a success ends the skips":     func(w *world) { w.careful(1, 0) },
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a move drops a retry":         func(w *world) { w.moveDuringRetry().fault(Reload, 63, 64, "a", "b", "c") },
@@ -457,7 +461,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 			w.unaccounted().fault(DiskHang, 79, 85, "a").fault(Kill, 84, 90, "a")
 		},
 		"Forbid skips until a node can tell of the end": func(w *world) {
-			w.erase("forbid").fault(Kill, 40, 45, "b").fault(Kill, 48, 58, "b").run("forbid", "b", 0, 1, 39.5, 0)
+			w.erase("forbid").skip("forbid", skipRunning).fault(Kill, 40, 45, "b").fault(Kill, 48, 58, "b").run("forbid", "b", 0, 1, 39.5, 0)
 		},
 		"a failure is recorded after a concurrent success": func(w *world) {
 			w.stillOpen("tick").run("tick", "a", 120, 1, 120, 1)

@@ -68,7 +68,8 @@ func repairedTwice(e *Evidence) Verdict {
 }
 
 // noNodeCanRepair reports whether all nodes say that a firing may have been repaired during a gap in their records. Only a
-// lease store leaves gaps that the other nodes do not fill.
+// lease store leaves gaps that the other nodes do not fill. The refusal lasts for an hour, so TestRepairWorksAnHourAfterAGap in
+// test/agentsim checks with a simulated clock that it ends.
 func (e *Evidence) noNodeCanRepair(firing time.Time) bool {
 	mayRepair := func(node string) bool {
 		return !slices.ContainsFunc(e.InGaps[node], func(r FiringRange) bool { return within(firing, r.First, r.Last) })

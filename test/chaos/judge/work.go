@@ -14,10 +14,10 @@ import (
 // noFault is the usual reason why a firing had to start.
 const noFault = "no fault prevented it"
 
-// demand judges those firings of a job that had to start, unless the job may have skipped them.
+// demand judges those firings of a job that had to start, unless the job has skipped them.
 func (e *Evidence) demand(v *Verdict, j Job, mustStart func(firing time.Time, node string) bool, because string) {
 	for firing, node := range e.due(j) {
-		if !mustStart(firing, node) || e.mayBeSkipped(j, firing) {
+		if !mustStart(firing, node) || e.skipped(j, firing, node) {
 			continue
 		}
 		v.Cases++
@@ -148,7 +148,7 @@ func noCatchUp(e *Evidence) Verdict {
 			missed := e.missed(j, firing, node)
 			// After a wipe, too few nodes may know that the firing has not run.
 			mayHaveRun := slices.ContainsFunc(missed, uncertain) || e.wipedAfter(node, firing.Add(-e.Setup.Failover))
-			if mayHaveRun || e.mayBeSkipped(j, firing) || slices.ContainsFunc(missed, e.isReleasedGrant) {
+			if mayHaveRun || e.skipped(j, firing, node) || slices.ContainsFunc(missed, e.isReleasedGrant) {
 				continue
 			}
 			v.Cases++
