@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/command/sshrelay"
+	"github.com/yacron2/yacron2/command/status"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -159,6 +160,23 @@ func TestErrorsThroughSSH(t *testing.T) {
 
 	host.write(t, "user-key.pub", "")
 	list().expect(t, base.ExitFailed, nil, []string{"Permission denied (publickey)", "ssh has ended with exit status 255"})
+}
+
+func TestStatusThroughSSHWithoutAnAgentIsTrouble(t *testing.T) {
+	host := startSSHHost(t)
+	isTrouble := func(address, cause string) {
+		t.Helper()
+		runNow(nil, "status", "-address", address).expect(t, status.ExitTrouble, nil, []string{cause})
+	}
+	isTrouble("ssh://web1", "yacron2 is not installed")
+	host.install(t, "unix://"+filepath.Join(host.dir, "none.sock"))
+	isTrouble("ssh://web1", "none.sock")
+	isTrouble("ssh://web1/run/other.sock", "no agent of that account listens")
+	host.write(t, "user-key.pub", "")
+	isTrouble("ssh://web1", "Permission denied")
+
+	runNow(nil, "status", "-address=ssh://web1", "-format=json").expect(t, status.ExitTrouble, []string{`"state": "trouble"`}, []string{"Permission denied"})
+	runNow(nil, "status", "-address=ssh://").requireCode(t, base.ExitMisuse)
 }
 
 func TestRelayFindsTheLocalAgent(t *testing.T) {

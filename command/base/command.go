@@ -38,6 +38,9 @@ type Command struct {
 
 	timeOptions []*timeOption
 
+	// OnUnreachable replaces the error if Connect fails for a reason other than invalid usage. It may be nil.
+	OnUnreachable func(error) error
+
 	misuseFails      bool // invalid usage gives ExitFailed, because ExitMisuse has another meaning
 	NamesOtherAgents bool // in its result, so that checkOneAgent need not warn
 }
@@ -112,7 +115,7 @@ func (c *Command) Run(args []string) int {
 	}
 	if c.uses != NoAgent {
 		if err := c.Connect(context.Background()); err != nil {
-			return c.Report(err)
+			return c.Report(c.connectError(err))
 		}
 		defer c.Disconnect()
 		if err := c.checkOneAgent(); err != nil {
@@ -120,6 +123,13 @@ func (c *Command) Run(args []string) int {
 		}
 	}
 	return c.Report(c.run(context.Background()))
+}
+
+func (c *Command) connectError(err error) error {
+	if c.OnUnreachable == nil || c.Explain(err).Code == ExitMisuse {
+		return err
+	}
+	return c.OnUnreachable(err)
 }
 
 // Parse reads and checks the options and arguments.

@@ -32,6 +32,7 @@ problems of the cluster and its nodes are always shown.
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, or no job matches, 2 invalid usage.`)
 	c.NamesOtherAgents = true
+	c.OnUnreachable = func(err error) error { return statusUnavailable(c, err) }
 	c.AddSelection()
 	c.FormatFlag()
 	return func(ctx context.Context) error {
