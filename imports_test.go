@@ -39,7 +39,7 @@ var mayImport = map[string][]string{
 	"command/render":   {"api", "internal/lists"},
 	"command/base": {
 		"command/render", "command/sshrelay", "agent", "agent/config", "agent/ownertoken", "agent/registry", "api",
-		"internal/jobset", "internal/lists", "internal/readfile", "internal/safefile", "internal/shell", "internal/tcpowner",
+		"internal/jobset", "internal/lazyregexp", "internal/lists", "internal/readfile", "internal/safefile", "internal/shell", "internal/tcpowner",
 		"internal/timetext", "internal/timing", "internal/version", "scheduler/jobspec",
 	},
 	"command/view": {

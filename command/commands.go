@@ -28,6 +28,7 @@ import (
 
 // commands returns all commands. Each group is followed by its subcommands.
 func commands(env base.Env) (list []*base.Command) {
+	var agentCommands []string
 	add := func(name string, uses base.AgentUse, takes base.Argument, define func(*base.Command) base.Action) {
 		c := base.New(env, name, uses, takes, define)
 		c.Examples = examplesText(name)
@@ -35,6 +36,9 @@ func commands(env base.Env) (list []*base.Command) {
 			parent.ListSubcommand(c)
 		}
 		list = append(list, c)
+		if uses != base.NoAgent {
+			agentCommands = append(agentCommands, name)
+		}
 	}
 	add("agent", base.NoAgent, base.ArgPaths, daemon.AgentCommand)
 	add("status", base.ReadsAgent, base.ArgJobSet, status.Command)
@@ -104,6 +108,13 @@ func commands(env base.Env) (list []*base.Command) {
 	add("size", base.NoAgent, base.ArgNone, cluster.SizeCommand)
 	add("completion", base.NoAgent, base.ArgShell, completionCommand)
 	add("version", base.NoAgent, base.ArgNone, versionCommand)
+
+	for word := range jobAliases {
+		agentCommands = append(agentCommands, "job "+word)
+	}
+	for _, c := range list {
+		c.AgentCommands = agentCommands
+	}
 	return list
 }
 

@@ -75,7 +75,7 @@ func TestMembers(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			address := serveCluster(t, test.cluster)
-			r := run(t, nil, "members", "-address", address)
+			r := run(t, map[string]string{base.EnvAddress: address}, "members")
 			r.expect(t, base.ExitOK, []string{"HOST"}, nil)
 			golden(t, "members/"+test.name+".txt", r.out)
 			r = run(t, nil, "members", "-format=json", "-address", address)

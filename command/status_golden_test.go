@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 )
 
 // agentAnswers is what an agent tells status about its cluster and its nodes.
@@ -103,7 +104,7 @@ func TestStatusOfNodesAndClusters(t *testing.T) {
 			"/cluster": a.cluster, "/node": a.node, "/config/status": a.config, "/problems": a.problems, "/silences": a.silences,
 			"/overview": api.Overview{}, "/ready": api.Health{OK: true},
 		})
-		got := run(t, nil, "status", "-address", address)
+		got := run(t, map[string]string{base.EnvAddress: address}, "status")
 		fmt.Fprintf(&all, "=== %s: exit code %d\n%s%s\n", c.name, got.code, got.out, got.err)
 	}
 	golden(t, "status.txt", all.String())

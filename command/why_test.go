@@ -47,7 +47,7 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 		address := serve(t, map[string]any{"/jobs/backup/why": api.Why{Name: "backup", Node: "yacron-a", Now: &test.now}})
 		r := run(t, nil, "why", "-address", address, "backup")
 		r.expect(t, base.ExitOK, []string{test.now.Reason}, nil)
-		if next := strings.Contains(r.out, ": yacron2 members\n"); next != test.next {
+		if next := strings.Contains(r.out, ": yacron2 members -address "+address+"\n"); next != test.next {
 			t.Errorf("%s, %s: members is named: %v", test.now.Action, test.now.Code, next)
 		}
 	}

@@ -54,6 +54,7 @@ func (c *Command) ClientFlags() {
 
 // Connect creates the client for the agent that the options name. The caller must call Disconnect.
 func (c *Command) Connect(ctx context.Context) (err error) {
+	c.adviseAddress()
 	if !c.HasToken {
 		c.Token = c.Getenv(EnvToken)
 		if file := c.Getenv(EnvTokenFile); c.Token == "" && file != "" {

@@ -27,5 +27,6 @@
 // The output:
 //
 //	env.go              printing, and asking questions
+//	advice.go           adding -address to advised commands
 //	table.go, style.go  tables, and what a terminal adds: colours, fitting and short IDs
 package base

@@ -35,6 +35,10 @@ type Env struct {
 	Terminal func(io.Writer) bool
 	// Width returns the number of columns of the terminal at Stdout, or 0 if it is not known. It may be nil.
 	Width func() int
+	// AgentCommands has the names of the commands that talk to an agent.
+	AgentCommands []string
+
+	addressOption string // what Addressed adds, or ""
 }
 
 // IsTerminal reports whether a stream is a terminal.
@@ -51,7 +55,7 @@ func (e *Env) Printf(format string, args ...any) {
 // Notef prints one line to standard error. It escapes control sequences, because names and errors
 // come from other machines.
 func (e *Env) Notef(format string, args ...any) {
-	_, _ = fmt.Fprintln(e.Stderr, render.Plain(fmt.Sprintf(format, args...)))
+	_, _ = fmt.Fprintln(e.Stderr, render.Plain(e.Addressed(fmt.Sprintf(format, args...))))
 }
 
 // Errorf is like Notef, and marks the line as an error.

@@ -121,7 +121,7 @@ Earlier firings without a record count as "may have run", and are not started.`+
 		}
 		done, err := c.Client.Recover(ctx, api.RecoverRequest{Keep: plan.Survivors})
 		return c.Show(done, changeError(err), func() {
-			c.Printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", render.Plain(strings.Join(done.Survivors, ", ")))
+			c.Printf("The cluster continues with %s. Add nodes with %s.\n", render.Plain(strings.Join(done.Survivors, ", ")), c.Addressed("yacron2 cluster invite"))
 		})
 	}
 }

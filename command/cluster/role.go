@@ -69,7 +69,7 @@ func showRole(c *base.Command, m api.RosterMember, err error) error {
 	return c.Show(m, changeError(err), func() {
 		c.Printf("%s is a %s.\n", render.Plain(m.Name), render.Plain(m.Role))
 		if m.Note != "" {
-			c.Printf("It %s. Check the result with yacron2 members.\n", render.Plain(m.Note))
+			c.Printf("It %s. Check the result with %s.\n", render.Plain(m.Note), c.Addressed("yacron2 members"))
 		}
 	})
 }

@@ -51,8 +51,8 @@ func printMoves(e base.Env, moves []jobMove) {
 		printDropped(e, m.Dropped)
 	}
 	e.Printf("\nWhen a job moves to a different chain, its waiting runs are recorded as removed, and their rounds end.\n")
-	e.Printf("Let those rounds finish first, or continue each round afterwards with yacron2 chain retry JOB -at TIME,\n")
-	e.Printf("or, for an approval step, with yacron2 chain approve JOB -again -at TIME.\n\n")
+	e.Printf("Let those rounds finish first, or continue each round afterwards with %s JOB -at TIME,\n", e.Addressed("yacron2 chain retry"))
+	e.Printf("or, for an approval step, with %s JOB -again -at TIME.\n\n", e.Addressed("yacron2 chain approve"))
 }
 
 // printDropped says what work a job loses, if any.

@@ -29,7 +29,7 @@ only with the gossip backend.`)
 		fleet, err := c.Client.Fleet(ctx)
 		if err != nil || c.Format == base.FormatJSON || !fleet.Enabled {
 			return c.Show(fleet, err, func() {
-				c.Printf("This agent has no data from other nodes: yacron2 jobs shows its own jobs.\n")
+				c.Printf("This agent has no data from other nodes: %s shows its own jobs.\n", c.Addressed("yacron2 jobs"))
 			})
 		}
 		c.Table([]string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, lists.Map(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))

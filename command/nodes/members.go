@@ -135,7 +135,7 @@ func printHeadline(e base.Env, cluster *api.Cluster) {
 		rows = append(rows, [2]string{"Owners", ownersText(cluster.OwnedJobs)})
 	}
 	for _, d := range cluster.Drained {
-		rows = append(rows, [2]string{"Drained", view.DrainText(cluster, d)})
+		rows = append(rows, [2]string{"Drained", e.Addressed(view.DrainText(cluster, d))})
 	}
 	for _, text := range view.Conflicts(cluster) {
 		rows = append(rows, [2]string{"CONFLICT", text})

@@ -40,15 +40,15 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 		if err != nil {
 			return drainError(ctx, c, "drain", err)
 		}
-		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + render.Plain(shell.Join(result.Node))
+		alerts := c.Addressed("Alerts about the node continue. To silence them: yacron2 silence -for 2h -node ") + render.Plain(shell.Join(result.Node))
 		if *detach {
-			c.Printf("Draining %s. yacron2 members shows when it is done.\n%s\n", render.Plain(result.Node), alerts)
+			c.Printf("Draining %s. %s shows when it is done.\n%s\n", render.Plain(result.Node), c.Addressed("yacron2 members"), alerts)
 			return nil
 		}
 		if err := awaitDrain(ctx, c.Env, c.Client, result.Node, *deadline); err != nil {
 			return err
 		}
-		c.Printf("Drained %[1]s. After the maintenance, run: yacron2 node undrain %[1]s\n%[2]s\n", render.Plain(result.Node), alerts)
+		c.Printf("Drained %[1]s. After the maintenance, run: %[2]s %[1]s\n%[3]s\n", render.Plain(result.Node), c.Addressed("yacron2 node undrain"), alerts)
 		return nil
 	}
 }

@@ -83,7 +83,7 @@ func planPeriod(ctx context.Context, c *base.Command, period api.PlannedPeriod) 
 		if local := localPeriodText(p, c.Now().Location()); local != "" {
 			c.Printf("In your time zone: %s.\n", local)
 		}
-		c.Printf("To withdraw it: %s\n", render.Plain(view.WithdrawLine(p)))
+		c.Printf("To withdraw it: %s\n", render.Plain(c.Addressed(view.WithdrawLine(p))))
 	})
 	return cmp.Or(err, checkPlanning(ctx, c, &period, result))
 }

@@ -60,7 +60,7 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 		defer warnOfSilence(c, result)
 		return c.Show(result, nil, func() {
 			c.Printf("Silenced %s until %s.\n", render.Plain(view.SilenceSubject(s)), render.Instant(result.Silence.Until))
-			c.Printf("To end the silence early: %s\n", render.Plain(view.UnsilenceLine(*result.Silence)))
+			c.Printf("To end the silence early: %s\n", render.Plain(c.Addressed(view.UnsilenceLine(*result.Silence))))
 		})
 	})
 }

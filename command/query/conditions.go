@@ -3,9 +3,9 @@ package query
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/command/render"
 	"github.com/yacron2/yacron2/command/view"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -13,13 +13,13 @@ import (
 
 // conditionRows returns a row for each condition of a job, each followed by the suggested repair. It then adds a row
 // for each worker from which the job is withheld. h may be nil.
-func conditionRows(h *api.JobHealth, now time.Time, zone view.JobZone) (rows [][2]string) {
+func conditionRows(e base.Env, h *api.JobHealth, zone view.JobZone) (rows [][2]string) {
 	if h == nil {
 		return nil
 	}
 	for _, c := range h.Conditions {
-		text := view.WithErrorLine(zone.Convert(view.ConditionText(c, now, false))+render.If(c.Silenced, view.SilencedMark), c.ErrorLine)
-		rows = append(rows, [2]string{view.ConditionLabels[c.Kind], text}, [2]string{"", view.RepairText(c)})
+		text := view.WithErrorLine(zone.Convert(view.ConditionText(c, e.Now(), false))+render.If(c.Silenced, view.SilencedMark), c.ErrorLine)
+		rows = append(rows, [2]string{view.ConditionLabels[c.Kind], text}, [2]string{"", e.Addressed(view.RepairText(c))})
 	}
 	for _, w := range h.Withheld {
 		rows = append(rows, [2]string{"Not on", view.WithheldText(w)})

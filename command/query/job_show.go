@@ -94,7 +94,7 @@ func printJob(e base.Env, job *api.Job) {
 	add("Description", job.Description)
 	add("Labels", strings.Join(jobset.Pairs(job.Labels), ", "))
 	if job.Health != nil {
-		rows = append(rows, conditionRows(job.Health, e.Now(), zone)...)
+		rows = append(rows, conditionRows(e, job.Health, zone)...)
 	} else {
 		add("Overdue", strings.Join(job.Overdue, ", "))
 		if job.Paused != nil {

@@ -24,12 +24,12 @@ func (x *explanation) print(e base.Env, isVerbose bool) {
 	e.Printf("%s\n", x.headline(e.Style()))
 	if len(x.output) > shownLines {
 		logs := shell.Command("logs", x.Name, "-run", e.Style().RunID(x.failedRun().ID))
-		e.Printf("%s… For all lines: %s\n", base.CauseIndent, render.Plain(logs))
+		e.Printf("%s… For all lines: %s\n", base.CauseIndent, render.Plain(e.Addressed(logs)))
 	}
 	for _, line := range render.Last(x.output, shownLines) {
 		e.Printf("%s%s\n", base.CauseIndent, render.EscapeControls(line))
 	}
-	if rows := slices.DeleteFunc(x.rows(), func(row [2]string) bool { return row[1] == "" }); len(rows) > 0 {
+	if rows := slices.DeleteFunc(x.rows(e), func(row [2]string) bool { return row[1] == "" }); len(rows) > 0 {
 		e.Printf("\n")
 		render.Pairs(e.Stdout, rows)
 	}
@@ -39,7 +39,7 @@ func (x *explanation) print(e base.Env, isVerbose bool) {
 		x.printOthers(e)
 	}
 	if next := x.nextCommand(); next != "" {
-		e.Printf("\n%s\n", render.Plain(next))
+		e.Printf("\n%s\n", render.Plain(e.Addressed(next)))
 	}
 }
 
@@ -86,7 +86,7 @@ func (x *explanation) absenceText() string {
 }
 
 // rows returns the labels and values below the headline. A row without a value is not printed.
-func (x *explanation) rows() [][2]string {
+func (x *explanation) rows(e base.Env) [][2]string {
 	rows := slices.Concat(
 		[][2]string{x.firingRow()},
 		standingRows(x.Standings, !x.firing.IsZero()),
@@ -94,7 +94,7 @@ func (x *explanation) rows() [][2]string {
 		[][2]string{{"Last success", x.lastSuccess}},
 		changeRows(x.FailsSince),
 		x.futureRows(),
-		plannedRows(x.planned, x.Why),
+		plannedRows(e, x.planned, x.Why),
 		[][2]string{{"Asked", render.If(!x.isAlone, x.Node)}},
 	)
 	for i := range rows {
@@ -245,11 +245,11 @@ func dueNowText(why *api.Why) string {
 }
 
 // plannedRows returns the rows of "why" about the later periods that cover its job.
-func plannedRows(periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
+func plannedRows(e base.Env, periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
 	for _, p := range periods {
 		if coversJob(&p, why) && len(rows) < 2*fewPeriods {
 			text := view.PeriodSubject(&p) + " from " + render.Instant(p.From) + " until " + render.Instant(p.Until) + render.Prefixed(" by ", p.By) + render.Prefixed(": ", p.Note)
-			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + view.WithdrawLine(&p)})
+			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + e.Addressed(view.WithdrawLine(&p))})
 		}
 	}
 	return rows

@@ -42,7 +42,7 @@ func printRepairs(c *base.Command, s *Overall) {
 		lines = append(lines, listHosts)
 	}
 	if len(lines) > 0 {
-		c.Printf("\n%s\n", strings.Join(lists.Map(lines, render.Plain), "\n"))
+		c.Printf("\n%s\n", strings.Join(lists.Map(lists.Map(lines, c.Addressed), render.Plain), "\n"))
 	}
 }
 

@@ -43,7 +43,11 @@ func expiryText(cert api.Certificate, now time.Time) string {
 
 func printStatus(c *base.Command, s *Overall) {
 	c.Printf("%s\n\n", c.Style().Paint(headlineColours[s.State], s.headline()))
-	render.Pairs(c.Stdout, s.summaryRows(c.Client.Address(), c.Now()))
+	rows := s.summaryRows(c.Client.Address(), c.Now())
+	for i := range rows {
+		rows[i][1] = c.Addressed(rows[i][1])
+	}
+	render.Pairs(c.Stdout, rows)
 	printJobEntries(c.Env, s.jobEntries())
 	view.PrintRemovedRuns(c.Env, s.RemovedRuns, render.ListedItems)
 	view.PrintAdvice(c.Env, s.fold(s.Troubles))
@@ -98,6 +102,8 @@ func (s *Overall) jobCounts() string {
 	return render.Join(", ", counts...)
 }
 
+const allJobsHint = "yacron2 jobs shows all jobs"
+
 // jobEntry is a line that names some jobs and their state, with the lines that explain the state.
 type jobEntry struct {
 	state, jobs string
@@ -121,6 +127,9 @@ func printJobEntries(e base.Env, entries []jobEntry) {
 	for _, entry := range entries {
 		e.Printf("%s  %s\n", e.Style().Paint(entry.colour, entry.state), render.Plain(entry.jobs))
 		for _, cause := range entry.causes {
+			if cause == allJobsHint { // The other causes may quote the output of a job.
+				cause = e.Addressed(cause)
+			}
 			e.Printf("%s%s\n", base.CauseIndent, render.Plain(cause))
 		}
 	}
@@ -177,7 +186,7 @@ func entriesOf(state string, c base.Colour, items []statusItem) (entries []jobEn
 		left -= len(same)
 	}
 	if left > 0 {
-		entries = append(entries, jobEntry{state, fmt.Sprint(left, " more"), c, []string{"yacron2 jobs shows all jobs"}})
+		entries = append(entries, jobEntry{state, fmt.Sprint(left, " more"), c, []string{allJobsHint}})
 	}
 	return entries
 }

@@ -92,7 +92,7 @@ func PrintList(e base.Env, heading string, list []string) {
 	}
 	e.Printf("\n%s:\n\n", heading)
 	for _, text := range list {
-		e.Printf("  - %s\n", render.Plain(text))
+		e.Printf("  - %s\n", render.Plain(e.Addressed(text)))
 	}
 }
 

@@ -15,10 +15,10 @@ import (
 // PrintRemovedRuns prints up to limit runs, each with the command that ends it.
 func PrintRemovedRuns(e base.Env, runs []api.RemovedRun, limit int) {
 	rows := lists.Map(runs[:min(len(runs), limit)], func(r api.RemovedRun) []string {
-		return []string{r.Job, removedRunText(r, e.Now()), shell.Command("cancel", r.Job, "-node", r.Node)}
+		return []string{r.Job, removedRunText(r, e.Now()), e.Addressed(shell.Command("cancel", r.Job, "-node", r.Node))}
 	})
 	if left := len(runs) - len(rows); left > 0 {
-		rows = append(rows, []string{render.Count(left, "more run"), "yacron2 jobs shows all runs", ""})
+		rows = append(rows, []string{render.Count(left, "more run"), e.Addressed("yacron2 jobs shows all runs"), ""})
 	}
 	e.PrintSection([]string{"REMOVED JOB", "STATE", "TO END IT"}, rows)
 }
