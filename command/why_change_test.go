@@ -1,8 +1,13 @@
 package command
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -41,4 +46,33 @@ func TestWhyNamesTheVersionSinceWhichAJobFails(t *testing.T) {
 	blamesNone(whyAfterRun("-set", "CODE=1"))
 	apply("follows the failure", "command: exit 3")
 	blamesNone(whyAfterRun())
+}
+
+func TestWhyNamesTheReloadSinceWhichAJobFails(t *testing.T) {
+	config := func(command string) string {
+		return "jobs: [{name: j, schedule: manual, parameters: [{name: CODE, default: '0'}], command: " + command + "}]" + apiWithTokens
+	}
+	dir := jobsDir(t, config("exit $CODE"))
+	env := agentIn(t, dir)
+	reload := func(command string) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(config(command)), 0o600))
+		runNow(env, "reload").requireCode(t, base.ExitOK)
+	}
+	whyAfterRun := func(options ...string) string {
+		runNow(env, append([]string{"run", "-wait", "j"}, options...)...)
+		return runNow(env, "why", "j").out
+	}
+	const blame = "ever since a reload"
+
+	assert.NotContains(t, whyAfterRun(), blame, "after a success")
+	reload("exit 1")
+	assert.Contains(t, whyAfterRun(), blame, "after the change")
+	reload("exit 2")
+	assert.Contains(t, whyAfterRun(), blame, "after a change that does not help")
+
+	reload("exit $CODE")
+	assert.NotContains(t, whyAfterRun(), blame, "after the repair")
+	assert.NotContains(t, whyAfterRun("-set", "CODE=1"), blame, "after a failure without a change")
+	reload("exit 3")
+	assert.NotContains(t, whyAfterRun(), blame, "after a change that follows the failure")
 }

@@ -68,6 +68,8 @@ type explanation struct {
 	output      []string // the last lines of the lead's run, if that run has failed
 	lastSuccess string
 	planned     []api.PlannedPeriod
+	reload      *api.Action       // see reloadBefore
+	stuck       []api.OpenProblem // see stuckRuns
 }
 
 // fetchExplanation asks for the rest of the answer.
@@ -91,8 +93,9 @@ func fetchExplanation(ctx context.Context, c *base.Command, why *api.Why, firing
 		x.output = lastLines(ctx, c, run.ID)
 	}
 	if firing.IsZero() && x.lead != nil && x.lead.Result != api.OutcomeSuccess {
-		x.lastSuccess = lastSuccessText(ctx, c, x)
+		x.addLastSuccess(ctx, c)
 	}
+	x.stuck = stuckRuns(ctx, c, why.Running)
 	newPollNamer(c).renameWhy(ctx, why)
 	return x, nil
 }
@@ -154,19 +157,26 @@ func lastLines(ctx context.Context, c *base.Command, run string) []string {
 	return lists.Map(output.Lines, func(line api.LogLine) string { return line.Line })
 }
 
-// lastSuccessText says when the job last succeeded. If each host has its own firings, only the host of the lead counts.
-func lastSuccessText(ctx context.Context, c *base.Command, x *explanation) string {
+// addLastSuccess finds out when the job last succeeded, and whether a reload has changed it since. If each host has its own
+// firings, only the host of the lead counts.
+func (x *explanation) addLastSuccess(ctx context.Context, c *base.Command) {
 	q := api.RunQuery{Job: c.Job, Status: []string{api.OutcomeSuccess}, Limit: 1}
 	if !x.isAlone && (x.Host != "" || lookup.RunsOnEachNode(&x.job)) {
 		q.Node = x.lead.Node
 	}
 	successes, err := recordsOf(ctx, c.Client, q, 1)
-	switch {
-	case err != nil:
-		return ""
-	case len(successes) == 0 || successes[0].Run == nil:
-		return "none recorded" + render.Prefixed(" on ", q.Node)
+	if err != nil {
+		return
+	}
+	if len(successes) == 0 || successes[0].Run == nil {
+		x.lastSuccess = "none recorded" + render.Prefixed(" on ", q.Node)
+		return
 	}
 	run := successes[0].Run
-	return render.Instant(run.FinishedAt) + " (" + render.Ago(run.FinishedAt.Time, x.now) + ")" + x.on(run.Node)
+	x.lastSuccess = render.Instant(run.FinishedAt) + " (" + render.Ago(run.FinishedAt.Time, x.now) + ")" + x.on(run.Node)
+
+	failure := x.failedRun()
+	if failure != nil && failure.Outcome == api.OutcomeFailure && failure.Version == 0 { // FailsSince covers applied jobs.
+		x.reload = reloadBefore(ctx, c, run, failure)
+	}
 }

@@ -89,9 +89,10 @@ func (x *explanation) absenceText() string {
 func (x *explanation) rows(e base.Env) [][2]string {
 	rows := slices.Concat(
 		[][2]string{x.firingRow()},
+		lists.Map(x.stuck, x.stuckRow),
 		standingRows(x.Standings, !x.firing.IsZero()),
 		dismissalRows(x.Dismissals),
-		[][2]string{{"Last success", x.lastSuccess}},
+		[][2]string{{"Last success", x.lastSuccess}, x.reloadRow()},
 		changeRows(x.FailsSince),
 		x.futureRows(),
 		plannedRows(e, x.planned, x.Why),
@@ -174,6 +175,8 @@ var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "
 // nextCommand returns the one command to run next with the words before it, or "". The conditions are sorted by severity.
 func (x *explanation) nextCommand() string {
 	switch {
+	case len(x.stuck) > 0:
+		return x.stuck[0].Repair
 	case !x.firing.IsZero() && x.lead != nil && x.lead.Command != "":
 		return x.lead.Advice + ": " + x.lead.Command
 	case x.Health != nil && len(x.Health.Conditions) > 0:

@@ -244,6 +244,9 @@ func testFrozenEngine(t *testing.T, e *engine) {
 
 	for _, job := range []string{"waits", "given-up"} {
 		a.awaitOutput("A run of "+job+" counts as running until its end is confirmed, but the container engine does not answer", "status")
+		why := a.must("why", job)
+		assert.Contains(t, why, "A run of "+job+" counts as running until its end is confirmed", "explanation of why")
+		assert.Contains(t, why, "yacron2 cancel -lost "+job, "advice of why")
 		a.expectRunning(job)
 	}
 	a.must("cancel", "-lost", "given-up")
