@@ -37,7 +37,7 @@ func TestStartSaysWhatCameOfIt(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, api.StartFailed, second.State, "state of the second start")
 	assert.Empty(t, second.RunID, "run ID of the second start")
-	assert.Contains(t, second.Reason, "concurrencyPolicy is Forbid", "reason of the second start")
+	assert.Contains(t, second.Reason, "its runs may not overlap", "reason of the second start")
 
 	why, err := a.client.Why(ctx, "held", time.Time{})
 	require.NoError(t, err)

@@ -94,9 +94,10 @@ func TestJobPause(t *testing.T) {
 	for _, length := range []string{"", "x", "5", "-1h", "0s", "31d", "721h", "d", "NaNd", "1e300d"} {
 		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, base.ExitMisuse, nil, []string{"must be 1s to 30d"})
 	}
-	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "2026-04-01"} {
-		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, base.ExitMisuse, nil, []string{"must be within the next 30 days"})
+	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "today"} {
+		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, base.ExitMisuse, nil, []string{"must be in the future", "-until tomorrow"})
 	}
+	run(t, env, "job", "pause", "backup", "-until=2026-04-01").expect(t, base.ExitMisuse, nil, []string{"must be within the next 30 days"})
 	run(t, env, "job", "pause", "backup", "-until=soon").expect(t, base.ExitMisuse, nil, []string{"expected a time such as 09:00, 2026"})
 	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, base.ExitMisuse, nil, []string{"-for and -until are mutually exclusive"})
 }

@@ -44,7 +44,8 @@ jobs:
 		assert.Equal(t, want, texts, "logs %s", options)
 	}
 	assert.Equal(t, "a.c\n", logs("web*").out, "output of the job with that name")
-	logs("-grep x -node b").expect(t, base.ExitOK, nil, []string{"warning: the result is incomplete: b was not searched"})
+	logs("-grep x -node b").expect(t, base.ExitOK, nil, []string{"warning: the result is incomplete: b was not searched", "the rest may have some"})
+	logs("-run 12345678").expect(t, base.ExitMisuse, nil, []string{"-f and -run need the name of a job"})
 	logs("").expect(t, base.ExitMisuse, nil, []string{"a job name is required"})
 	logs("db-a -grep x -f").expect(t, base.ExitMisuse, nil, []string{"-f and -run need one job"})
 	logs("-n 1001").expect(t, base.ExitMisuse, nil, []string{"must be 1 to 1000"})

@@ -175,7 +175,7 @@ func (v *inspector) stillRunning(e *trackedJob) election.Decision {
 	}
 	if node != "" {
 		return election.Decision{Code: CodeRunningElsewhere, Owner: node,
-			Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.lastJob.ConcurrencyPolicy)}
+			Reason: fmt.Sprintf("the job is still running on %s, and its runs may not overlap", node)}
 	}
 	return election.Decision{Code: CodeRunning, Reason: RunningText}
 }

@@ -293,7 +293,7 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs inspect.Runs) *api.WhyN
 		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)
 	}
 	if node := h.silentRunner(job, runs); node != "" && (d.Action == election.Run || leftToOwner || d.Code == election.CodeExcluded) {
-		return skip(scheduler.CodeRunningElsewhere, "the run on "+node+" has not been given up, and concurrencyPolicy is Forbid")
+		return skip(scheduler.CodeRunningElsewhere, "the run on "+node+" has not been given up, and the job's runs may not overlap")
 	}
 	if d.Action == election.Run && job.Running {
 		switch j.ConcurrencyPolicy {

@@ -39,7 +39,7 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 	case err != nil:
 		return err
 	case to.exclusive && len(to.nodes) > 1 && c.batch != 1:
-		return base.Failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", c.Job).
+		return base.Failf("%s can't run on all nodes at once: its runs may not overlap", c.Job).
 			WithHint("specify one node, use -batch 1, or set the job's clusterPolicy to EveryNode")
 	case c.batch > 0:
 		return c.roll(ctx, to)

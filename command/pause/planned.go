@@ -55,6 +55,10 @@ func (o *periodOptions) resolve(now time.Time) (from time.Time, length time.Dura
 	if length = until.Sub(from); length >= time.Second && length <= o.longest {
 		return from, length, nil
 	}
+	if length < time.Second && !o.isPlanned() {
+		return from, 0, base.Usagef("-until=%s: must be in the future", until.Format(time.RFC3339)).
+			WithHint("a day without a time means the start of that day; for the rest of today, use -until tomorrow")
+	}
 	days := render.Count(int(o.longest/(24*time.Hour)), "day")
 	if o.isPlanned() {
 		return from, 0, base.Usagef("-until=%s: must be within the %s after -from", until.Format(time.RFC3339), days)

@@ -49,6 +49,9 @@ the output cannot be asked, 2 invalid usage.`)
 		if c.searches(ctx) {
 			return c.search(ctx)
 		}
+		if len(c.Args) == 0 && (c.follow || c.Flags.Given("run")) {
+			return base.Usagef("-f and -run need the name of a job")
+		}
 		if len(c.Args) == 0 {
 			return base.Usagef("a job name is required, or an option such as -grep or -from")
 		}

@@ -64,6 +64,8 @@ func (c *jobLogs) search(ctx context.Context) error {
 		c.Warnf("the result is incomplete: %s", omission)
 	}
 	switch {
+	case len(result.Found) == 0 && len(result.Omissions) > 0:
+		c.Hintf("no lines were found in the output that could be searched, but the rest may have some")
 	case len(result.Found) == 0:
 		warnIfNoJobMatches(ctx, c.Command)
 		c.Hintf("no lines were found")

@@ -14,7 +14,7 @@ import (
 
 // The reasons that other packages show too.
 const (
-	RunningText    = "the job is still running and concurrencyPolicy is Forbid"
+	RunningText    = "the job is still running, and its runs may not overlap"
 	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
 	FencedText     = "it is not known whether this firing has run, because the job's stored state was lost or did not exist yet"
 	PausedText     = "the job was paused when it was due"

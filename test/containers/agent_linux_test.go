@@ -141,7 +141,7 @@ func (a *agent) expectRunning(job string) {
 	a.tb.Helper()
 	output, ok := a.command("run", job)
 	assert.False(a.tb, ok, "a second run of %s should be refused:\n%s", job, output)
-	assert.Contains(a.tb, output, "Forbid", "refusal of %s", job)
+	assert.Contains(a.tb, output, "may not overlap", "refusal of %s", job)
 }
 
 func (a *agent) shared(name string) string { return filepath.Join(a.dir, "shared", name) }
