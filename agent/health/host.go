@@ -96,10 +96,13 @@ func (s subject) unready() (found []condition) {
 		if p.Lacks == "" || s.Pause != nil || !slices.Contains(s.unpausedRunners(), p.Name) {
 			continue
 		}
-		found = append(found, condition{cause: p.Lacks, Condition: api.Condition{
-			Kind: api.ConditionStopped, Code: api.CodeNotReady, Node: p.Name,
-			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload, Remedy: new(reloading),
-		}})
+		f := stopped(api.CodeNotReady, p.Name, failureText(p.Name, p.Lacks), afterFix, reload)
+		f.cause = p.Lacks
+		if p.StillFires {
+			f.Advice = "The job still fires, but fails until the cause is fixed. The agent notices a fix by itself. To check"
+			f.advise(api.Remedy{Action: api.RemedyWhy, Job: s.Name, Node: s.Host})
+		}
+		found = append(found, f)
 	}
 	return found
 }

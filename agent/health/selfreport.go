@@ -55,6 +55,8 @@ const (
 type JobReport struct {
 	Lacks  string `json:"lacks,omitempty"` // Lacks says why the machine cannot start the job.
 	IsStep bool   `json:"-"`               // The job follows other jobs in a chain.
+	// StillFires is set if Lacks has not disabled the job. The node then notices by itself when the cause is fixed.
+	StillFires bool `json:"still_fires,omitempty"`
 	// RenamedFrom lets a node that has not yet loaded a rename find the report.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 
@@ -221,7 +223,7 @@ func (r *SelfReport) Outline() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
-		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
+		fmt.Fprintln(&outline, name, j.Lacks == "", j.StillFires, j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
 			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero(), j.Undone != nil && j.Undone.Count > 0,
 			j.Cleanup == nil, j.Skips.IsLong, j.Skips.IsOverdue)
 	}

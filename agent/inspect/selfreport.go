@@ -31,7 +31,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 		if job.Excluded || job.SwitchedOff() {
 			continue
 		}
-		own := health.JobReport{Lacks: s.lacks(job)}
+		own := s.readiness(job)
 		if s.perHost(job) {
 			if status, ok := in.cfg.Dispatcher.Job(job.Name); ok {
 				own = s.jobReport(&status, s.firings(&status))
@@ -57,19 +57,23 @@ func onProblemSection(cfg *config.Config) health.Section {
 	return ""
 }
 
-// lacks says why this machine cannot start a job; "" if nothing is known to be missing.
-func (s *snapshot) lacks(job *jobspec.Job) string {
+// readiness returns a report that says why this machine cannot start a job. It is empty if nothing is known to be missing.
+func (s *snapshot) readiness(job *jobspec.Job) health.JobReport {
 	if reason := job.CopyFailure(s.cfg.Files); reason != "" {
-		return reason
+		return health.JobReport{Lacks: reason}
 	}
 	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
 	if job.DisabledReason != "" || mayBePrepared {
-		return job.DisabledReason
+		return health.JobReport{Lacks: job.DisabledReason}
 	}
-	if s.view != nil && s.view.State().Lacks[job.Name] != "" {
-		return s.view.State().Lacks[job.Name]
+	var lack string
+	if s.view != nil {
+		lack = s.view.State().Lacks[job.Name]
 	}
-	return s.lackBeforeFirstRun(job)
+	if lack == "" {
+		lack = s.lackBeforeFirstRun(job)
+	}
+	return health.JobReport{Lacks: lack, StillFires: lack != ""}
 }
 
 // lackBeforeFirstRun is "" for a job that has run. Its result counts then, because a file may exist only when it is due.
@@ -91,7 +95,7 @@ func (s *snapshot) lackBeforeFirstRun(job *jobspec.Job) string {
 // jobReport evaluates the timeline of a job on this host. firings is nil if the caller evaluates the firings itself.
 func (s *snapshot) jobReport(status *scheduler.JobStatus, firings *health.Firings) health.JobReport {
 	job := status.Job
-	report := health.JobReport{Lacks: s.lacks(job)}
+	report := s.readiness(job)
 	if !s.perHost(job) {
 		return report
 	}

@@ -52,7 +52,7 @@ var adviceCases = []adviceCase{
 	{"not-ready", "single worker", api.CodeNotReady, func(f *fleet) func() {
 		f.defineOnVictim(object{"schedule": notDue, "command": f.victim.file("new"), "clusterPolicy": everyNode})
 		return nil
-	}, "reload"},
+	}, "yacron2 why j"},
 	{"no-node", "voter", api.CodeNoNode, func(f *fleet) func() {
 		f.setOnlyJob(object{"schedule": notDue, "command": "0", "nodes": []string{"misspelled"}})
 		return nil

@@ -115,6 +115,19 @@ func testRedeployment(t *testing.T, e *engine) {
 	assert.Equal(t, "new-api\n", a.read("delayed"), "container of the delayed run")
 }
 
+func testMissingContainer(t *testing.T, e *engine) {
+	a := startAgent(t, e, `
+  - schedule: "@yearly"
+    name: early
+    container: deployed-later
+    command: "true"`)
+	status := a.awaitOutput("there is no container or Compose service deployed-later", "status")
+	assert.Contains(t, status, "The job still fires", "advice")
+	assert.NotContains(t, status, "reload", "advice")
+	e.deploy(t, service{name: "deployed-later"})
+	a.awaitOutput("All is well.", "status")
+}
+
 func testImage(t *testing.T, e *engine) {
 	_, err := e.VolumeCreate(t.Context(), client.VolumeCreateOptions{Name: "shop_data"})
 	require.NoError(t, err)

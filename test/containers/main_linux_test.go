@@ -74,6 +74,7 @@ func runSuite(t *testing.T, e *engine) {
 			"names":              testNames,
 			"time limit":         testTimeLimit,
 			"redeployment":       testRedeployment,
+			"missing container":  testMissingContainer,
 			"image":              testImage,
 			"files and values":   testFilesAndValues,
 			"stopped image":      testStoppedImage,
