@@ -160,6 +160,19 @@ func TestRepairStopsAJobAtItsFirstNewFailure(t *testing.T) {
 	assert.Equal(t, february(10, 11, 12), w.words("ledger.done"), "successes of ledger")
 }
 
+func TestRepairEndsWhenItsRunIsSkipped(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, nightly("export", "if: test ! -e DIR/unplugged"))
+	w.outage(10, 11, "export")
+	w.touch("unplugged")
+	w.run("repair -auto-approve").expect(t, base.ExitFailed,
+		[]string{"left: the condition (if) exited with code 1\n", "Repaired 0 of 2 firings."}, []string{latestHint})
+
+	w.remove("unplugged")
+	w.run("repair -auto-approve").requireCode(t, base.ExitOK)
+	assert.Equal(t, february(10, 11), w.words("export.done"), "successes")
+}
+
 func TestSimultaneousRepairsRunEachFiringOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorkshop(t, nightly("export"))

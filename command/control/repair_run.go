@@ -253,6 +253,10 @@ func (f *firingRepair) startWork(ctx context.Context, w *api.RepairWork) error {
 		f.lastRun, err = f.waitForRun(ctx, start)
 		f.obstacle = errorText(err)
 	}
+	if f.lastRun != nil && f.lastRun.Outcome == api.OutcomeSkipped { // A skipped run leaves the plan as it was.
+		step := w.Steps[0]
+		f.Result, f.Reason = resultLeft, render.If(step != f.Job, step+": ")+view.CauseText(f.lastRun)
+	}
 	f.deadline = f.Now().Add(repairPatience)
 	return nil
 }
