@@ -70,6 +70,18 @@ func TestDismissalOfAManualRun(t *testing.T) {
 	w.run("why migrate").expect(t, base.ExitOK, []string{"manual runs up to ", ": obsolete\n"}, nil)
 }
 
+func TestDismissalOfAFailedCleanup(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, `
+  - {name: backup, schedule: manual, command: "true", finally: exit 4}`)
+	w.run("run backup -wait").requireCode(t, base.ExitOK)
+	w.run("why backup").expect(t, base.ExitOK, []string{"backup succeeded, but the cleanup (finally) failed: exited with code 4\n"}, nil)
+	w.run("status").requireCode(t, base.ExitFailed)
+
+	w.run("repair -dismiss -note done -auto-approve").requireCode(t, base.ExitOK)
+	w.run("status").expect(t, base.ExitOK, []string{"All is well."}, nil)
+}
+
 func TestDismissalIsRefusedWhileAJobIsHalted(t *testing.T) {
 	t.Parallel()
 	w := newWorkshop(t, `

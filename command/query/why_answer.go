@@ -61,7 +61,11 @@ func (x *explanation) headline(s base.Style) string {
 		return render.Plain(x.Name + ": " + x.zone.Convert(x.absenceText()))
 	}
 	verb := s.Paint(base.StateColours[r.Result], render.Plain(cmp.Or(resultVerbs[r.Result], "was "+r.Result)))
-	return render.Plain(x.Name) + " " + verb + render.Plain(x.on(r.Node)+codeRemark(r)+render.Prefixed(": ", x.reasonOf(r)))
+	separator := ": "
+	if run := endedRun(r); r.Result == api.OutcomeSuccess && run != nil && run.CleanupFailure != "" {
+		separator = ", but "
+	}
+	return render.Plain(x.Name) + " " + verb + render.Plain(x.on(r.Node)+codeRemark(r)+render.Prefixed(separator, x.reasonOf(r)))
 }
 
 func codeRemark(r *api.FiringResult) string { return render.If(r.Code != "", " ("+r.Code+")") }
