@@ -21,9 +21,14 @@ type Job struct {
 	// Command is the command line; an argument list is joined by single spaces. The login of a URL is shown as ***.
 	Command string `json:"command"`
 	// Argv has the elements of an argument list, or a script and its arguments. It is absent for a command line.
-	Argv          []string `json:"argv,omitempty"`
-	CaptureStdout bool     `json:"captureStdout"`
-	CaptureStderr bool     `json:"captureStderr"`
+	Argv []string `json:"argv,omitempty"`
+	// If and Finally are the job's condition and cleanup, masked like Command. They are absent if Remote is set.
+	If      string `json:"if,omitempty"`
+	Finally string `json:"finally,omitempty"`
+	// AlertAfter is how long the job may go without a success before it is reported, in seconds.
+	AlertAfter    float64 `json:"alert_after,omitempty"`
+	CaptureStdout bool    `json:"captureStdout"`
+	CaptureStderr bool    `json:"captureStderr"`
 	// KeepStdout is set if history.keepStdout stores the standard output, although CaptureStdout is false.
 	KeepStdout bool `json:"keepStdout,omitempty"`
 	// WithheldVariables names the agent's variables that the job does not inherit, because it runs as a different account.

@@ -26,3 +26,18 @@ jobs:
 	}, nil)
 	run(t, env, "job", "show", "step").expect(t, base.ExitOK, []string{" sh -c 'a | b' ''\n", "nice              5\n"}, nil)
 }
+
+func TestJobShowHasTheConditionAndTheCleanup(t *testing.T) {
+	env := runningAgent(t, `
+jobs:
+  backup:
+    schedule: manual
+    if: echo pg://app:hunter2@first
+    command: "true"
+    finally: echo pg://app:hunter2@last
+    alertAfter: 3d
+`)
+	run(t, env, "job", "show", "backup").expect(t, base.ExitOK, []string{
+		"If           echo pg://***@first\nCommand      true\nFinally      echo pg://***@last\n", "Alert after  3d\n",
+	}, nil)
+}

@@ -2037,7 +2037,7 @@ components:
     Label: {name: label, in: query, description: "KEY=VALUE: only the jobs that have this label. Can be repeated, and each label narrows the set.", schema: {type: array, items: {type: string}}}
     RunsName: {name: name, in: query, description: "Exactly one job, instead of a pattern.", schema: {type: string}}
     RunsNode: {name: node, in: query, description: "The node of a run, or the one that recorded a missed firing.", schema: {type: string}}
-    RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost, not-yet and missed.", schema: {type: string}}
+    RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost, not-yet, skipped and missed.", schema: {type: string}}
     RunsTrigger: {name: trigger, in: query, description: A comma-separated list of triggers. Missed firings have none., schema: {type: string}}
     RunsFrom: {name: from, in: query, description: "The earliest time: a duration ago such as 2h, a time of day, a date or RFC 3339. UTC unless it has an offset.", schema: {type: string}}
     RunsTo: {name: to, in: query, description: "The end of the period, exclusive, written like from.", schema: {type: string}}
@@ -2093,7 +2093,7 @@ components:
     StringOrNull: {type: [string, "null"]}
     NumberOrNull: {type: [number, "null"]}
     Fingerprint: {type: string, pattern: '^v1:[0-9a-f]{64}$'}
-    Outcome: {type: string, enum: [success, failure, cancelled, lost, not-yet], description: "`not-yet` is an attempt of a job with `poll` that is repeated."}
+    Outcome: {type: string, enum: [success, failure, cancelled, lost, not-yet, skipped], description: "`not-yet` is an attempt of a job with `poll` that is repeated. `skipped` is a run whose condition (`if`) was not met."}
     Parameter:
       type: object
       required: [name, default]
@@ -2367,7 +2367,7 @@ components:
           description: With `no-record`, the firing was left to a node whose record has not arrived.
           enum: [success, failure, cancelled, lost, not-yet, running, missed, skipped, pending, denied, abandoned, retired, no-record]
         node: {type: string}
-        code: {type: string, description: Why the firing was missed or skipped.}
+        code: {type: string, description: "Why the firing was missed or skipped, such as `condition` if the job's `if` was not met."}
         reason: {type: string, description: The same in words.}
         runs: {type: array, description: "The finished attempts and repeats, oldest first.", items: {$ref: "#/components/schemas/Run"}}
         running: {type: array, description: With scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
@@ -2536,7 +2536,7 @@ components:
             required: [kind, detail, advice, command]
             additionalProperties: false
             properties:
-              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting]}
+              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting, skipped]}
               until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the deadline of the polling. For the code `interrupted`, when `lostAfter` gives the run up."}
               failures: {type: integer, description: "For a failed run, how many runs have failed since the last success."}
               since: {$ref: "#/components/schemas/Instant", description: The oldest firing of these runs.}
@@ -2566,11 +2566,12 @@ components:
                   missing: {type: array, items: {type: string}, description: The parameters whose values the user must supply.}
               blocked_by: {type: string, description: "For the kind `blocked`: the earlier job that has a problem, unless the token may not see that job."}
               silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
+              alert_at: {$ref: "#/components/schemas/Instant", description: As in a problem.}
               detail: {type: string}
               at: {$ref: "#/components/schemas/Instant"}
               advice: {type: string, description: The words that introduce the command.}
               command: {type: string, description: The command line that ends the condition.}
-              code: {type: string, description: "The cause of a problem, for programs."}
+              code: {type: string, description: "The cause of a problem, for programs. With `cleanup`, the job's `finally` has failed or has not run. With `skipped`, its `if` has skipped it for longer than its `alertAfter`."}
               node: {type: string, description: The node that it is about.}
               run_id: {type: string, description: The run that has caused it.}
               error_line: {type: string, description: The line of that run's error output that explains the failure.}
@@ -2612,7 +2613,7 @@ components:
       properties:
         key: {type: string, description: "Identifies the problem on all nodes, for as long as it lasts."}
         kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, trouble]}
-        code: {type: string, description: "The cause, for programs. Later versions may add codes."}
+        code: {type: string, description: "The cause, for programs, such as `failure`, `cleanup` or `skipped`. Later versions may add codes."}
         job: {type: string, description: Absent for a trouble.}
         jobs: {type: array, description: "The steps after the job, or the affected jobs of a host.", items: {type: string}}
         node: {type: string}
@@ -2628,6 +2629,7 @@ components:
         tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}
         drained: {type: boolean, description: The firing was missed while its node was drained.}
         silenced: {type: boolean, description: A silence covers the problem.}
+        alert_at: {$ref: "#/components/schemas/Instant", description: "When the problem will be sent. Present only while the job's `alertAfter` delays it."}
     Labels:
       type: object
       description: "Labels by key. Keys match [a-z][a-z0-9_]*."
@@ -2823,6 +2825,7 @@ components:
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         values: {$ref: "#/components/schemas/Values"}
         poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the deadline of the polling."}
+        cleanup_failure: {type: string, description: "Why the job's `finally` has failed or has not run. It does not affect `outcome`."}
         trial: {type: boolean, description: "The run had values other than those of its firing, or is a step that such a run has started. It does not count as the result of the job."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
@@ -2835,7 +2838,7 @@ components:
       additionalProperties: false
       properties:
         job: {type: string}
-        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, missed, running]}
+        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, skipped, missed, running]}
         time: {$ref: "#/components/schemas/Instant"}
         run: {$ref: "#/components/schemas/Run"}
         missed: {$ref: "#/components/schemas/Missed"}
@@ -2913,7 +2916,7 @@ components:
       required: [status, from, to, count]
       additionalProperties: false
       properties:
-        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, missed]}
+        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, skipped, missed]}
         from: {$ref: "#/components/schemas/Instant"}
         to: {$ref: "#/components/schemas/Instant"}
         count: {type: integer}
@@ -3080,6 +3083,9 @@ components:
         schedule: {type: string}
         command: {type: string, description: "The command line, or the elements of `argv` joined by spaces, without quotes."}
         argv: {type: array, items: {type: string}, description: "The program or script and its arguments. Absent if the command is a string."}
+        if: {type: string, description: "The condition, masked like `command`. Absent if there is none, and for the job of a different host."}
+        finally: {type: string, description: "The cleanup, masked like `command`. Absent if there is none, and for the job of a different host."}
+        alert_after: {type: number, minimum: 0, description: "The key `alertAfter`, in seconds. Absent if problems are reported at once."}
         former_names: {type: array, items: {type: string}, description: "The names before a rename, the latest first, except those that a different job has had too."}
         description: {type: string, description: The configured text for people. Absent if there is none.}
         labels: {$ref: "#/components/schemas/Labels", description: Absent if there are none.}

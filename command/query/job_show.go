@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
@@ -17,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/internal/jobset"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // JobShowCommand defines "yacron2 job show".
@@ -38,7 +40,7 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB.`)
 }
 
 // keysInSummary are the keys of a job that printJob shows, in addition to the labels and the files.
-var keysInSummary = []string{"command", "script", "schedule", "after", "description"}
+var keysInSummary = []string{"command", "script", "if", "finally", "schedule", "after", "description", "alertAfter"}
 
 // printDefinition prints the other keys of the job in the arguments.
 func printDefinition(ctx context.Context, c *base.Command) {
@@ -71,6 +73,12 @@ func capturesText(job *api.Job) string {
 	return cmp.Or(render.Join(", ", stdout, render.If(job.CaptureStderr, "standard error")), "nothing")
 }
 
+// alertAfterText returns "" if the job's problems are reported at once.
+func alertAfterText(job *api.Job) string {
+	delay := time.Duration(job.AlertAfter * float64(time.Second))
+	return render.If(delay > 0, timetext.FormatDuration(delay))
+}
+
 func printJob(e base.Env, job *api.Job) {
 	var rows [][2]string
 	add := func(label, text string) { rows = append(rows, render.LabelledLines(label, text)...) }
@@ -78,11 +86,13 @@ func printJob(e base.Env, job *api.Job) {
 	add("Job", job.Name)
 	add("Formerly", strings.Join(job.FormerNames, ", "))
 	add("Schedule", job.Schedule+render.If(len(job.After) == 0, " in zone "+zoneText(job)))
+	add("If", job.If)
 	label := "Command"
 	if slices.ContainsFunc(job.Files, func(f api.JobFile) bool { return f.Script }) {
 		label = "Script"
 	}
 	add(label, cmp.Or(shell.Join(job.Argv...), job.Command, render.If(job.Remote, "(only its host shows it)")))
+	add("Finally", job.Finally)
 	add("Files", strings.Join(lists.Map(job.Files, fileText), "\n"))
 	add("Captures", capturesText(job))
 	add("Withheld", strings.Join(job.WithheldVariables, ", "))
@@ -114,6 +124,7 @@ func printJob(e base.Env, job *api.Job) {
 	if job.Route != nil {
 		add("Route", cmp.Or(*job.Route, "none, so onProblem.report gets its problems"))
 	}
+	add("Alert after", alertAfterText(job))
 	add("Policy", policyText(job))
 	add("Host", job.Host)
 	add("Splay", delayText(job.Delay, cmp.Or(job.DelayNode, job.Host)))
