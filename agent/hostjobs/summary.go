@@ -56,14 +56,16 @@ type Summary struct {
 	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
 
 	// These complete health.Definition.
-	Timeout    time.Duration `json:"timeout,omitempty"`
-	SLA        jobspec.SLA   `json:"sla,omitzero"`
-	AlertAfter time.Duration `json:"alert_after,omitempty"`
-	Retry      jobspec.Retry `json:"retry,omitzero"` // zero for a job without retries
-	Sensor     bool          `json:"sensor,omitempty"`
-	Poll       *jobspec.Poll `json:"poll,omitempty"`
-	AllDone    bool          `json:"all_done,omitempty"`
-	Exempt     bool          `json:"exempt,omitempty"` // the job matches the host's health.except
+	Timeout time.Duration `json:"timeout,omitempty"`
+	SLA     jobspec.SLA   `json:"sla,omitzero"`
+	Retry   jobspec.Retry `json:"retry,omitzero"` // zero for a job without retries
+	Sensor  bool          `json:"sensor,omitempty"`
+	Poll    *jobspec.Poll `json:"poll,omitempty"`
+	AllDone bool          `json:"all_done,omitempty"`
+	Exempt  bool          `json:"exempt,omitempty"` // the job matches the host's health.except
+
+	AlertAfter    time.Duration `json:"alert_after,omitempty"`
+	OwnAlertAfter bool          `json:"own_alert_after,omitempty"`
 
 	Reported jobspec.Reported `json:"reported,omitzero"`
 
@@ -88,7 +90,8 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 	if j.Retry.Maximum != 0 {
 		s.Retry = j.Retry
 	}
-	s.Reported, s.AlertAfter = j.Reported, j.AlertAfter
+	s.Reported = j.Reported
+	s.AlertAfter, s.OwnAlertAfter = j.AlertAfter, j.OwnAlertAfter
 	s.MaxFailures = j.SLA.MaxConsecutiveFailures
 	s.Description = clip.Text(s.Description, maxDescription, " …")
 	from := now.Add(-s.Delay)
@@ -192,7 +195,8 @@ func (s Summary) job(name string) *jobspec.Job {
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
-		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll, Reported: s.Reported, AlertAfter: s.AlertAfter,
+		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll, Reported: s.Reported,
+		AlertAfter: s.AlertAfter, OwnAlertAfter: s.OwnAlertAfter,
 	}
 	if election.Printable(s.RenamedFrom, history.MaxName) {
 		j.RenamedFrom = s.RenamedFrom

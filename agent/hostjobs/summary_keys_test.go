@@ -37,6 +37,7 @@ var sharedKeys = map[string]any{
 	"triggerRule":       jobspec.AllDone,
 	"timezone":          "UTC",
 	"poll":              &jobspec.Poll{Every: time.Minute, For: time.Hour, Codes: []int{1}},
+	"alertAfter":        time.Hour,
 	"sla":               jobspec.SLA{MaxConsecutiveFailures: 2},
 }
 
@@ -45,7 +46,7 @@ var derivedKeys = []string{"name", "forEach", "clusterPolicy", "schedule", "dayM
 
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
-	"command", "script", "files", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
+	"command", "script", "if", "finally", "files", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
 	"container", "image", "network", "volumes",
 	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "distribution", "failsWhen",
 	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "onReject",
@@ -88,6 +89,8 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 		ConcurrencyPolicy: jobspec.Forbid, ExecutionTimeout: time.Hour, SLA: jobspec.SLA{MaxRuntime: time.Minute},
 		Retry:    jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
 		Reported: jobspec.Reported{Failures: true, Output: true, Misses: true, Limits: true},
+
+		AlertAfter: time.Hour, OwnAlertAfter: true,
 	}
 	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots", "WaitsForSilentRun"}
 	onVoter := reflect.ValueOf(health.DefinitionOf(published(t, job)))
