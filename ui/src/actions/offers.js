@@ -21,7 +21,7 @@ import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-h
  * @typedef {Repeat | {job: string, label: string} & (
  *   {kind: 'decide', verb: 'Approve'|'Reject', firing: string, again: boolean}
  *   | {kind: 'repair', firing: string, node?: string, problem: Condition, otherwise: Repeat}
- *   | {kind: 'dismiss', selection: Selection}
+ *   | {kind: 'dismiss', selection: Selection, isCleanup?: boolean}
  *   | {kind: 'round'}
  *   | {kind: 'give-up'}
  *   | {kind: 'run', node?: string, repeated?: string}
@@ -73,7 +73,7 @@ export const stopRun = (job, run) => ({ kind: 'stop', label: 'Stop', job, run })
 /** @param {string} job @returns {Offer} */
 const givingUp = (job) => ({ kind: 'give-up', label: 'Give up the run', job });
 
-/** @param {Selection} selection @param {string} [job] @returns {Offer} */
+/** @param {Selection} selection @param {string} [job] @returns {Offer & {kind: 'dismiss'}} */
 export const dismissal = (selection, job = '') => ({ kind: 'dismiss', label: 'Dismiss …', job, selection });
 
 /**
@@ -86,7 +86,8 @@ export const dismissal = (selection, job = '') => ({ kind: 'dismiss', label: 'Di
 export function offersFor(job, selected, isStep = false) {
   const run = { ...extraRun(job.name), label: job.parameters ? 'Run …' : 'Run now', repeated: selected?.run_id };
   const [main = run, reject] = selected ? offersOfRun(job, selected, isStep) : advised(job, isStep);
-  const dismiss = undoneOf(job).length > 0 ? dismissal(selectionOf(job), job.name) : undefined;
+  const isDismissible = undoneOf(job).length > 0 || problemsOf(job).some(({ code }) => code === 'skipped');
+  const dismiss = isDismissible ? dismissal(selectionOf(job), job.name) : undefined;
   // With lostAfter, the remedy is to wait, but the user may know that the host is down.
   const giveUp = job.waits_for && main.kind !== 'give-up' && job.running_on?.some(({ unreachable }) => unreachable);
   return {
@@ -136,7 +137,7 @@ const advised = (job, isStep) =>
  * @returns {Offer|undefined}
  */
 function remedyOffer({ name: job, after, remote, running_on: runs }, problem, isStep) {
-  const { kind, remedy, undone, node, run_id: run } = problem;
+  const { kind, code, remedy, undone, node, run_id: run } = problem;
   const { action, at, to, from, steps, lost, again = true } = remedy ?? {};
   const firing = at ?? undone?.last ?? to ?? from ?? '';
   const label = kind === 'missed' ? 'Catch up' : 'Run again';
@@ -149,7 +150,10 @@ function remedyOffer({ name: job, after, remote, running_on: runs }, problem, is
       return { kind: 'repair', label: otherwise.label, job, firing, node, problem, otherwise };
     }
     case 'dismiss':
-      return dismissal({ jobs: [split(job).name], node: remedy?.node, from, to }, job);
+      return {
+        ...dismissal({ jobs: [split(job).name], node: remedy?.node, from, to }, job),
+        isCleanup: code === 'cleanup',
+      };
     case 'run':
       return at ? rerun : { ...extraRun(job), node: remedy?.node };
     case 'chain run':
@@ -176,9 +180,10 @@ function remedyOffer({ name: job, after, remote, running_on: runs }, problem, is
  */
 function offersOfRun(job, { firing, outcome, node, run_id: id }, isStep) {
   const ofRun = problemsOf(job).filter((problem) => problem.run_id === id);
-  const remedy = ofRun
-    .map((problem) => remedyOffer(job, problem, isStep))
-    .find((offer) => offer?.kind === 'give-up' || (offer && 'firing' in offer && offer.firing === firing));
+  const offers = ofRun.flatMap((problem) => remedyOffer(job, problem, isStep) ?? []);
+  const remedy =
+    offers.find((offer) => offer.kind === 'give-up' || ('firing' in offer && offer.firing === firing)) ??
+    offers.find((offer) => offer.kind === 'dismiss' && offer.isCleanup);
   if (!firing || !outcome) {
     return remedy ? [remedy] : [];
   }

@@ -76,3 +76,26 @@ test('a rejected step can be approved in its round', () => {
     assert.deepEqual([offer.label, offer.firing, offer.again], ['Approve anyway', older, true]);
   }
 });
+
+test('a failed cleanup is dismissed, also on the page of its run', () => {
+  const problem = {
+    kind: 'failing',
+    code: 'cleanup',
+    run_id: 'r',
+    remedy: { action: 'dismiss', from: firing, to: firing },
+  };
+  const job = { name: 'load', health: { conditions: [problem] } };
+  for (const selected of [undefined, { run_id: 'r', firing, outcome: 'success' }]) {
+    const { kind, isCleanup, selection } = offersFor(job, selected).main;
+    assert.deepEqual([kind, isCleanup, selection.from, selection.to], ['dismiss', true, firing, firing]);
+  }
+});
+
+test('a job that was skipped for too long can be dismissed', () => {
+  const job = {
+    name: 'load',
+    health: { conditions: [{ kind: 'overdue', code: 'skipped', remedy: { action: 'run' } }] },
+  };
+  const { main, dismiss } = offersFor(job);
+  assert.deepEqual([main.kind, dismiss.kind], ['run', 'dismiss']);
+});

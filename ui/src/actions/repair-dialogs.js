@@ -137,7 +137,7 @@ async function dismissAll(left, note) {
 }
 
 /** Shows the failures of a plan, and asks why nobody will repair them. @param {Offer & {kind: 'dismiss'}} offer */
-export function askDismiss({ job, selection }) {
+export function askDismiss({ job, selection, isCleanup }) {
   const note = h('input', { maxlength: 500, required: true, pattern: '.*\\S.*', autocomplete: 'off', autofocus: true });
   const title = job ? `Dismiss the failures of ${job}?` : 'Dismiss these failures?';
   return ask({ job, title, testid: 'dismiss-dialog', submit: 'Dismiss', failed: 'Not dismissed' }, async () => {
@@ -152,17 +152,17 @@ export function askDismiss({ job, selection }) {
       return { content: [paragraph('Nothing can be dismissed now.'), ...table] };
     }
     const left = new Set(plan.dismissals);
+    const dismissed = isCleanup ? 'the failed cleanup' : amount(dismissible);
+    const meaning = isCleanup ? 'you have cleaned up by hand' : `nobody will repair ${dismissed}`;
     return {
       content: [
-        paragraph(
-          `This records that nobody will repair ${amount(dismissible)}. The next failure is reported as usual.`,
-        ),
+        paragraph(`This records that ${meaning}. The next failure is reported as usual.`),
         ...table,
         h('label', {}, 'Note', note),
       ],
       send: async () => {
         await dismissAll(left, note.value.trim());
-        return `${job ? 'dismissed' : 'Dismissed'} ${amount(dismissible)}`;
+        return `${job ? 'dismissed' : 'Dismissed'} ${dismissed}`;
       },
     };
   });

@@ -12,7 +12,7 @@
 
 /** @typedef {string} Fingerprint */
 
-/** @typedef {"success"|"failure"|"cancelled"|"lost"|"not-yet"} Outcome */
+/** @typedef {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"skipped"} Outcome */
 
 /**
  * @typedef {object} Parameter
@@ -415,6 +415,7 @@
  * @property {boolean} [tolerated]
  * @property {boolean} [drained]
  * @property {boolean} [silenced]
+ * @property {Instant} [alert_at]
  */
 
 /** @typedef {Record<string, string>} Labels */
@@ -575,6 +576,7 @@
  * @property {number} [version]
  * @property {Values} [values]
  * @property {Instant} [poll_until]
+ * @property {string} [cleanup_failure]
  * @property {boolean} [trial]
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
@@ -586,7 +588,7 @@
 /**
  * @typedef {object} RunRecord
  * @property {string} job
- * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"missed"|"running"} status
+ * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"skipped"|"missed"|"running"} status
  * @property {Instant} time
  * @property {Run} [run]
  * @property {Missed} [missed]
@@ -647,7 +649,7 @@
 
 /**
  * @typedef {object} RunSpan
- * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"missed"} status
+ * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"skipped"|"missed"} status
  * @property {Instant} from
  * @property {Instant} to
  * @property {number} count
@@ -750,6 +752,9 @@
  * @property {string} schedule
  * @property {string} command
  * @property {Array<string>} [argv]
+ * @property {string} [if]
+ * @property {string} [finally]
+ * @property {number} [alert_after]
  * @property {Array<string>} [former_names]
  * @property {string} [description]
  * @property {Labels} [labels]
@@ -1099,7 +1104,7 @@
 
 /**
  * @typedef {object} Condition
- * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"|"waiting"} kind
+ * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"|"waiting"|"skipped"} kind
  * @property {Instant} [until]
  * @property {number} [failures]
  * @property {Instant} [since]
@@ -1108,6 +1113,7 @@
  * @property {Rerun} [rerun]
  * @property {string} [blocked_by]
  * @property {boolean} [silenced]
+ * @property {Instant} [alert_at]
  * @property {string} detail
  * @property {Instant} [at]
  * @property {string} advice

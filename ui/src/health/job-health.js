@@ -2,7 +2,7 @@
 
 /** @import {Condition, HistoryEntry, Job, JobHealth, Pause, Run} from '../api/types.js' */
 
-/** @typedef {'failed'|'missed'|'overdue'|'lost'|'blocked'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
+/** @typedef {'failed'|'missed'|'overdue'|'lost'|'blocked'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'skipped'|'over'|'pending'|'ok'|'disabled'} Health */
 
 /**
  * Display names, the most severe first.
@@ -19,6 +19,7 @@ export const healths = {
   waiting: 'Waiting',
   paused: 'Paused',
   cancelled: 'Cancelled',
+  skipped: 'Skipped',
   over: 'No open problem',
   pending: 'Not run yet',
   ok: 'Succeeded',
@@ -33,6 +34,7 @@ const outcomes = {
   lost: 'lost',
   missed: 'missed',
   'not-yet': 'waiting',
+  skipped: 'skipped',
 };
 
 /**
@@ -226,7 +228,7 @@ export function healthOf(job) {
   if ((job.owed && !job.after) || job.waiting || job.waits_for || condition(job, 'waiting')) {
     return 'waiting';
   }
-  return settledLook(job.last_run?.outcome ?? '');
+  return condition(job, 'skipped') ? 'skipped' : settledLook(job.last_run?.outcome ?? '');
 }
 
 /**

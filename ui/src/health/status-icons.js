@@ -30,6 +30,7 @@ const shapes = {
   running: [['path', { d: 'M4.5 2.5l9 5.5-9 5.5z' }]],
   paused: [['path', { d: 'M4 3h3v10H4zM9 3h3v10H9z' }]],
   cancelled: [['path', { d: 'M4 4h8v8H4z' }]],
+  skipped: [['path', { class: 'ring', d: 'M3 4l4 4-4 4M9 4l4 4-4 4' }]],
   pending: [['circle', { class: 'ring', cx: 8, cy: 8, r: 3.2 }]],
   ok: [['path', { class: 'ring', d: 'M2.5 8.5l3.7 3.7 7.3-8' }]],
   disabled: [['path', { class: 'ring', d: 'M4 8h8' }]],

@@ -126,7 +126,7 @@ function problemWithoutRecord(job) {
     case 'failing': {
       const ofOtherRun = worst.run_id !== undefined && worst.run_id !== job.last_run?.run_id;
       const inFailingOn = worst.code === 'failure' && job.failing_on && job.last_run;
-      return ofOtherRun && !inFailingOn ? worst : undefined;
+      return worst.code === 'cleanup' || (ofOtherRun && !inFailingOn) ? worst : undefined;
     }
     case 'missed':
       return job.missed ? undefined : worst;
@@ -143,6 +143,8 @@ const problemWords = {
   lost: 'A run was lost',
   unaccounted: 'A firing has no record',
   undone: 'Earlier firings are undone',
+  cleanup: 'The cleanup has failed',
+  skipped: 'Overdue: its condition keeps skipping it',
   stopped: 'Will not run',
   failing: 'Failed',
   missed: 'Missed',
@@ -307,6 +309,8 @@ function state(job, now) {
       return approvalSentence(job.awaiting ?? [], now);
     case 'over':
       return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
+    case 'skipped':
+      return 'Its condition keeps skipping it.';
     case 'running':
       return runningSentence(job, now);
     case 'paused':
@@ -321,7 +325,14 @@ function state(job, now) {
 }
 
 /** @type {Record<string, string>} */
-const verbs = { success: 'Done', failure: 'Failed', cancelled: 'Cancelled', lost: 'Lost', 'not-yet': 'Not ready' };
+const verbs = {
+  success: 'Done',
+  failure: 'Failed',
+  cancelled: 'Cancelled',
+  lost: 'Lost',
+  'not-yet': 'Not ready',
+  skipped: 'Skipped',
+};
 
 /**
  * How a run ended.

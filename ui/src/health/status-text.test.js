@@ -179,3 +179,14 @@ test('a polling job does not wait for its description or for the first line of i
   assert.equal(awaitedThing({ ...polling, command: 'test -e orders' }), 'Waits until this succeeds: test -e orders');
   assert.equal(awaitedThing({ ...polling, command: 'set -u\ntest -e orders\n' }), 'Waits until its script succeeds.');
 });
+
+for (const [found, want] of [
+  [{ kind: 'failing', code: 'cleanup', run_id: 'r', node: 'db2' }, 'The cleanup has failed on db2.'],
+  [{ kind: 'overdue', code: 'skipped' }, 'Overdue: its condition keeps skipping it.'],
+  [{ kind: 'skipped' }, 'Its condition keeps skipping it.'],
+]) {
+  test(`after a success: ${want}`, () => {
+    const succeeded = job(run('success', '06:00', { run_id: 'r' }), { health: { conditions: [found] } });
+    assert.equal(sentence(succeeded, now), want);
+  });
+}

@@ -53,6 +53,7 @@ const weights = {
   running: 6,
   waiting: 6,
   cancelled: 7,
+  skipped: 8,
   over: 8,
   pending: 8,
   ok: 8,

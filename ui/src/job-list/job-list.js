@@ -557,7 +557,7 @@ export class JobList extends HTMLElement {
     setText(this.#head, headline());
     drawDayLine(this.#day, list, store.now());
     const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
-    const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'over');
+    const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'skipped', 'over');
     const [approval, pending] = [inState('approval'), inState('pending')];
     setText(
       this.#lead,

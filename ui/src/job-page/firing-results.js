@@ -15,7 +15,7 @@ import { resultName } from '../runs/run-plot.js';
  */
 
 /** @type {Record<string, Health>} */
-const looksWithoutRun = { missed: 'missed', abandoned: 'cancelled', pending: 'waiting' };
+const looksWithoutRun = { missed: 'missed', abandoned: 'cancelled', pending: 'waiting', skipped: 'skipped' };
 
 /** @param {FiringResult} firing @param {Job} [job] @returns {ResultText} */
 export function resultText({ result, reason = '', runs = [], running = [] }, job) {

@@ -12,6 +12,10 @@ import { heldUp } from '../health/node-problems.js';
 const streak = ({ failures = 0, since }, now) =>
   failures > 1 && since ? ` ${count(failures, 'run')} have failed since ${when(since, now)}.` : '';
 
+/** Says when a problem that alertAfter delays will be sent, or returns ''. @param {Condition} condition @param {number} now */
+const delay = ({ alert_at: at }, now) =>
+  at ? ` It is reported at ${when(at, now)}, unless it is resolved by then.` : '';
+
 /**
  * @param {string} job
  * @param {Condition[]} conditions
@@ -25,7 +29,7 @@ export function conditionLines(job, conditions, now, shownRun) {
     const { kind, detail, node, run_id: run, blocks, advice, command, silenced, error_line: line } = condition;
     const finding = several
       ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}${line ? `: ${line}` : ''}.`
-      : '';
+      : delay(condition, now);
     const link =
       run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
     const text = [isolated(finding + streak(condition, now) + heldUp(blocks)), ' ', link];

@@ -383,8 +383,10 @@ export class JobPage extends HTMLElement {
       this.#details.notice('the route and the files');
     redraw(this.#notices, notice, () => [warning(notice)]);
     const isScript = this.#details.answer?.files?.some(({ script }) => script);
-    redraw(this.#about, [job.name, job.description, format.commandText(job), job.remote, job.host, isScript], () =>
-      about(job, isScript),
+    redraw(
+      this.#about,
+      [job.name, job.description, format.commandText(job), job.if, job.finally, job.remote, job.host, isScript],
+      () => about(job, isScript),
     );
     const facts = [...runFacts(run, job), ...jobFacts(entry, this.#details.answer?.route)];
     redraw(this.#facts, facts, () => pairs(facts));
@@ -469,7 +471,7 @@ function commandBlock(command) {
   return lines > 1 ? h('details', {}, h('summary', {}, `Show the script (${lines} lines)`), code) : code;
 }
 
-/** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
+/** The description of a job, and its condition, command and cleanup. Only web addresses in the description become links. @param {Job} job */
 function about(job, isScript = false) {
   const { name, description, remote, host } = job;
   const command = format.commandText(job);
@@ -485,8 +487,12 @@ function about(job, isScript = false) {
     const argument = `${name.startsWith('-') ? '-- ' : ''}${format.shellWord(split(name).name)}`;
     const show = h('code', {}, isolated(`yacron2 job show ${argument}`));
     rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
-  } else if (command) {
-    rows.push(h('dt', {}, isScript ? 'Script' : 'Command'), h('dd', {}, commandBlock(command.trim())));
+  }
+  const commands = { If: job.if, [isScript ? 'Script' : 'Command']: command, Finally: job.finally };
+  for (const [label, text] of Object.entries(commands)) {
+    if (text) {
+      rows.push(h('dt', {}, label), h('dd', {}, commandBlock(text.trim())));
+    }
   }
   return rows;
 }
@@ -567,6 +573,7 @@ function jobFacts(entry, route) {
     Splay: splay,
     Waiting: owed,
     Nodes: job.nodes?.join(', '),
+    'Alert after': job.alert_after ? format.span(job.alert_after) : '',
     Limits: job.uses?.join(', '),
     Labels: labelPairs(job).join('\n'),
     Route: route === '' ? 'none, so onProblem.report gets its problems' : route,

@@ -18,8 +18,8 @@ const least = 5;
 /** @param {Bucket} bucket */
 const runsIn = (bucket) => results.reduce((sum, result) => sum + bucket[result], 0);
 
-/** Polls are not results, but lists and timelines show them. */
-export const statuses = [...results, 'not-yet'];
+/** Polls and skipped runs are not results, but lists and timelines show them. */
+export const statuses = [...results, 'not-yet', 'skipped'];
 
 /** The names that differ from those of a job's health. @type {Record<string, string>} */
 const names = { failure: 'Failed', 'not-yet': 'Not yet' };

@@ -144,7 +144,7 @@ function laneRow({ job, spans }, from, to, filters) {
 function bar(span, from, to) {
   const [left, right] = [span.from, span.to].map((at) => width * share(Date.parse(at), from, to));
   const [start, end] = [span.from, span.to].map((at) => when(at, store.now(), true));
-  const inset = ['success', 'cancelled', 'not-yet'].includes(span.status) ? height / 4 : 0;
+  const inset = ['success', 'cancelled', 'not-yet', 'skipped'].includes(span.status) ? height / 4 : 0;
   return svg(
     'rect',
     {
