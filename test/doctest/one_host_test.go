@@ -86,6 +86,13 @@ func TestRetriesAndTimeLimit(t *testing.T) {
 	newHost(t, testcluster.Binary(t)).follow(host, blocks...)
 }
 
+func TestBackupIsSkippedWithoutItsDisk(t *testing.T) {
+	testutil.Long(t, "it follows a page with a real agent")
+	blocks := readSection(t, "conditions.md", "Back up to a disk that is not always there")
+	replaceText(blocks, "/mnt/usb", t.TempDir())
+	newHost(t, testcluster.Binary(t)).follow(host, blocks...)
+}
+
 // The blocks of text on the page are the messages in Slack.
 func TestNotifications(t *testing.T) {
 	testutil.Long(t, "the agent delays an alert")

@@ -16,7 +16,7 @@ func contents() []chapter {
 		{"One host", []string{"index", "install", "quickstart", "from-cron", "retries", "alerts", "dashboard", "history", "upgrade"}},
 		{"A cluster", []string{"cluster", "apply", "fleets", "placement", "dead-host", "members", "backup", "certificates", "backends"}},
 		{"Jobs", []string{
-			"jobs", "schedules", "scripts", "containers", "secrets", "run-by-hand", "limits", "chains", "recipes", "from-others",
+			"jobs", "schedules", "scripts", "conditions", "containers", "secrets", "run-by-hand", "limits", "chains", "recipes", "from-others",
 		}},
 		{"Operate", []string{"troubleshooting", "health", "repair", "pause", "receivers", "access"}},
 		{"Reference", []string{"configuration", "reference", "commands", "command-reference", "http-api", "metrics", "glossary"}},
