@@ -143,7 +143,7 @@ var mayImport = map[string][]string{
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/lib/realstore", "test/lib/testcluster", "test/lib/testutil", "internal/timing"},
-	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/shelltext", "internal/readfile", "internal/safefile", "internal/wallclock"},
+	"scheduler":        {"internal/jobset", "core", "election", "scheduler/...", "store", "internal/clip", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/shelltext", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/ledger":  {"core", "election", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "scheduler/schedule", "internal/lists", "internal/timing", "internal/wallclock"},
