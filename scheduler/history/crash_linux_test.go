@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -249,4 +250,19 @@ func TestResultAmongTheStartedRuns(t *testing.T) {
 	if got := f.Runs("j"); len(got) != 1 || got[0].Outcome != ended.Outcome {
 		t.Errorf("runs %+v", got)
 	}
+}
+
+// A burst can leave more lost runs than fit into one batch.
+func TestAllLostRunsReachOtherNodes(t *testing.T) {
+	f, path := openUncommitted(t)
+	for i := range 10 {
+		must(t, f.AddStarted(Run{ID: strconv.Itoa(i), Job: "j", StartedAt: time.Now()}))
+	}
+	f.AwaitWAL()
+	next, other := openPath(t, crashed(t, path)), NewMemory()
+	defer next.Close()
+	for other.Replica.Mark(next.replicaID) < next.Replica.Mark(next.replicaID) {
+		other.Replica.Merge(next.Replica.Batch(next.replicaID, other.Replica.Mark(next.replicaID), 1))
+	}
+	assert.Len(t, other.ClusterRuns("j", 99), 10, "lost runs on the other node")
 }

@@ -88,7 +88,6 @@ func (h *DB) load(tx *bolt.Tx) error {
 	w := h.writer
 	committed := decodeNumber(meta.Get(keyNumber))
 	h.number = max(h.number, committed) + unstoredNumbers(readTime(tx, keyAlive))
-	h.before = h.number
 	h.aged.reached = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive))
 	h.aged.readAt = time.Now()
 	// A new file, or a copy of another node's file, gets a new replica ID.
@@ -99,6 +98,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 		return err
 	}
 	h.recoverRuns(started, readTime(tx, keyAlive))
+	h.before = h.number // The recovered runs have new numbers, but are not among the recent changes.
 	h.sweep()
 	return nil
 }
