@@ -113,6 +113,7 @@ func (active *activeRun) judgeCondition(record *history.Run, result run.Result) 
 	switch code := result.ExitCode; {
 	case code == 0 || code == run.ExitUnknown:
 		record.Outcome, record.Code, record.FailReason = history.Lost, history.Unobserved, "the agent ended while the condition (if) was running"
+		record.ExitCode = nil // It would look like the result of the command.
 	case code > 0 && code < run.ExitNotExecutable && !result.OutOfMemory:
 		record.MarkSkipped(fmt.Sprint("the condition (if) exited with code ", code))
 	default:

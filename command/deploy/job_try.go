@@ -92,6 +92,9 @@ func (c *jobTry) execute(ctx context.Context) error {
 	if finished.Run.Outcome == history.Cancelled {
 		return base.ExitCode(base.ExitInterrupted)
 	}
+	if finished.Run.CleanupFailure() != "" && finished.Run.Outcome == history.Success {
+		return base.ExitCode(base.ExitFailed)
+	}
 	if finished.Run.Outcome != history.Success && finished.Run.Outcome != history.Skipped {
 		return base.ExitCode(base.CodeOfFailedRun(finished.Run.ExitCode))
 	}
