@@ -219,7 +219,7 @@ func (s subject) problemOf(f *condition) Problem {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace
 	case f.isResult():
-	case f.overdue, f.Code == api.CodeSLA, f.Code == api.CodeLongRun, f.Code == CodeClock:
+	case f.overdue, f.Code == api.CodeSLA, f.Code == api.CodeLongRun, f.Code == api.CodeSkipped, f.Code == CodeClock:
 		p.Grace = overdueGrace
 	default:
 		p.Grace = DefaultGrace
