@@ -48,6 +48,7 @@ func TestAgents(t *testing.T) {
 			if testing.Short() && (s.size > 1 || s.mixed) {
 				continue
 			}
+			s.hasParts = !s.mixed
 			t.Run(fmt.Sprint(s.name, "-", seed), func(t *testing.T) { play(t, s, seed, (*world).planAll) })
 		}
 	}

@@ -24,6 +24,7 @@ func (w *world) check() {
 	w.checkStarts(processes)
 	w.checkOrder(processes)
 	w.checkCalm(processes)
+	w.checkParts(processes)
 	w.checkReports(processes)
 	w.checkAlerts()
 	w.checkIDs()
@@ -300,6 +301,9 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			own := func(node string) bool { return j["clusterPolicy"] != everyNode || node == n.name }
 			if n.paused(name, at, at) || slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.Equal(at) && own(p.on.name) }) {
 				continue
+			}
+			if slices.ContainsFunc(n.unmetConditions(name, at), func(p *process) bool { return own(p.on.name) }) {
+				continue // checkAudit demands a record
 			}
 			code := ""
 			for _, r := range records {

@@ -14,6 +14,9 @@
 // states of steps. The "slow" setups also slow down the network and disks. A run hangs if an agent waits for a mutex
 // whose holder waits for a timer.
 //
+// Except in the "mixed" setups, some jobs have the keys if, finally and alertAfter. A command must start only after its
+// condition has held, and its cleanup must follow, more than once only after a crash.
+//
 // TestInterruptedJobsFinish gives jobs with lostAfter faults of up to two minutes, including one-way links. Their
 // attempts must not overlap, and each started firing must succeed or be superseded. TestMutantsOfLostAfter shows that
 // the attempts do overlap if a node does not end its own runs. TestHealthyMajorityFinishesJobs adds a cut that leaves a

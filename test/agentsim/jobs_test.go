@@ -139,6 +139,9 @@ func (w *world) edit() {
 		choices["onMissed"] = []any{nil, "run-once", "run-all"}
 		choices["concurrencyPolicy"] = []any{nil, "Forbid", "Replace"}
 	}
+	if j["if"] != nil {
+		choices["concurrencyPolicy"] = []any{nil, "Forbid"}
+	}
 	if len(w.nodes) > 1 {
 		choices["nodes"] = []any{nil, []string{"a", "b"}, []string{w.nodes[min(2, w.size-1)].name}}
 	}

@@ -19,6 +19,8 @@ import (
 // process is a run of a job. Its command says how many milliseconds it takes, and that one in so many runs fails.
 type process struct {
 	attempt
+	part        string // ifPart, finallyPart, or "" for the command
+	told        string // the value of YACRON2_RESULT
 	id, command string
 	on          *machine
 	limited     bool
@@ -50,7 +52,7 @@ type attempt struct {
 }
 
 func (p *process) String() string {
-	return fmt.Sprintf("%s %s/%d on %s at %s", p.job, clock(p.firing), p.number, p.on.name, clock(p.result.StartedAt))
+	return fmt.Sprintf("%s %s/%d on %s at %s", p.job+p.part, clock(p.firing), p.number, p.on.name, clock(p.result.StartedAt))
 }
 
 // Start implements agent.Machine.
@@ -73,13 +75,17 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 		}
 	}
 	var lasts, fails uint32
-	p.command = spec.Argv[len(spec.Argv)-1]
+	p.part, p.command = cutPart(spec.Argv[len(spec.Argv)-1])
+	p.told = env["YACRON2_RESULT"]
 	_, _ = fmt.Sscan(p.command, &lasts, &fails, &p.limited)
 	if m.mixed && p.job != "broken" && time.Since(m.began) > relief {
 		lasts, fails = 0, 0
 	}
+	if m.hasParts && p.part == ifPart && time.Since(m.began) > faultsTo {
+		fails = 0
+	}
 	if m.behave != nil {
-		lasts, fails = m.behave(p.attempt)
+		lasts, fails = m.behave(attempt{p.job + p.part, p.firing, p.number})
 	}
 	if m.sick.Load() {
 		fails = 1
@@ -99,7 +105,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	}
 	assert.NoError(m.t, os.WriteFile(env["YACRON2_OUTPUT"], []byte(valuePrefix+p.job+"="+p.id), 0o600), "value of %v", p)
 	if m.alive.Err() == nil {
-		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })
+		m.addProcess(p)
 		m.logf("start of %v", p)
 	}
 	go func() {
@@ -107,7 +113,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 		defer kill()
 		select {
 		case <-time.After(time.Duration(lasts) * time.Millisecond):
-			if fails > 0 && crc32.ChecksumIEEE(fmt.Append(nil, m.seed, p.job, clock(p.firing), p.number))%fails == 0 {
+			if fails > 0 && crc32.ChecksumIEEE(fmt.Append(nil, m.seed, p.job+p.part, clock(p.firing), p.number))%fails == 0 {
 				p.result.ExitCode = 1
 			}
 		case <-ctx.Done():
@@ -122,6 +128,17 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 		p.result.FinishedAt = time.Now()
 	}()
 	return p
+}
+
+func (m *machine) addProcess(p *process) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p.loaded = m.loaded
+	if p.part == "" {
+		m.processes = append(m.processes, p)
+	} else {
+		m.parts = append(m.parts, p)
+	}
 }
 
 func (p *process) PID() int              { return 1 }

@@ -45,6 +45,7 @@ type setup struct {
 	applies  bool // the jobs come by apply
 	joins    bool // the members come from a roster; without wipes, some are removed while they run
 
+	hasParts   bool // see addParts
 	longLease  bool // see leaseTTL
 	maintained bool // there are no faults, only planned changes, one at a time
 	scripted   bool // the plan gives the nodes their jobs and starts them; its mistakes may be logged as errors
@@ -72,12 +73,14 @@ type world struct {
 	changing   time.Time // when the roster was last seen incomplete
 	nameless   bool      // a journal was lost before the store had the name of its node, so its runs count for a day
 
-	// behave replaces what the command of a process says. It may be nil.
+	// behave replaces what the command of a process says. It may be nil. For a condition or a cleanup, ifPart or
+	// finallyPart follows the name of the job.
 	behave func(attempt) (milliseconds, failsOneIn uint32)
 
 	mu        sync.Mutex // guards what follows
 	log       strings.Builder
-	processes []*process
+	processes []*process // the commands
+	parts     []*process // the conditions and cleanups
 	reports   []report
 	applied   time.Time // when the first apply had ended, which adds the jobs
 }
@@ -111,6 +114,9 @@ func simulate(t *testing.T, s setup, seed uint64, plan func(*world)) *world {
 	}
 	if s.pools {
 		w.editions[0].addPools()
+	}
+	if s.hasParts {
+		w.editions[0].addParts()
 	}
 	if s.mixed {
 		w.editions[0] = w.drawEdition()
