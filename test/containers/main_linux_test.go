@@ -73,6 +73,7 @@ func runSuite(t *testing.T, e *engine) {
 			"shells":             testShells,
 			"names":              testNames,
 			"time limit":         testTimeLimit,
+			"if and finally":     testParts,
 			"redeployment":       testRedeployment,
 			"missing container":  testMissingContainer,
 			"image":              testImage,
