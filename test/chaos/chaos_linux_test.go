@@ -82,6 +82,7 @@ func check(t *testing.T, s setup, seed uint64, duration time.Duration, all *resu
 	}
 	report(t, e, findings)
 	checkRepairedJobHasRun(t, s, e)
+	checkPartsHaveRun(t, s, e)
 	if s.hasScript() {
 		assert.NotEmpty(t, e.Executions, "executions of the job %s", judge.ScriptedJob)
 	}

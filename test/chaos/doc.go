@@ -47,6 +47,10 @@
 // report for each firing must agree with what the job has written. This job is omitted in the same setups, and where nodes
 // lose their disks or drop packets. TestRepairsFinishEachFiringOnce in test/agentsim also checks chains, Forbid and EveryNode.
 //
+// Two jobs have the keys if, finally and alertAfter. Their commands must start exactly when their conditions have held. A
+// complete cleanup must follow each command unless the node loses its disk, and may be repeated only after a crash. These
+// jobs are omitted with +upgrade, +clock, +volatile, +soak and faults of disks.
+//
 // Runs of three minutes, the default, also check onProblem, except with +tiny, +volatile and +soak. One job hangs, a
 // step is retried forever, the receiver answers with errors, and the sending node loses its secret. Every gap in a
 // job's successes that outlasts its grace period by two minutes must have produced a message, and every problem must

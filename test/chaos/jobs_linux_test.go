@@ -253,7 +253,7 @@ func (j job) keys(hook object) object {
 
 // jobsFile returns a configuration file with the shared jobs. extra adds one that changes only the job-set ID.
 func (s setup) jobsFile(jobs []job, e *judge.Evidence, hook object, extra bool) string {
-	list := slices.Concat(s.pipelineJobs(), s.backfilledJobs(), s.repairedJobs())
+	list := slices.Concat(s.pipelineJobs(), s.backfilledJobs(), s.repairedJobs(), s.jobsWithParts())
 	for _, j := range jobs {
 		if !j.Local {
 			list = append(list, j.keys(hook))

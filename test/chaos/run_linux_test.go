@@ -100,7 +100,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	} else {
 		r.cluster = testcluster.New(t, options)
 	}
-	for _, journal := range []string{journalFile, pipelineJournal, backfillJournal, repairJournal} {
+	for _, journal := range []string{journalFile, pipelineJournal, backfillJournal, repairJournal, partsJournal} {
 		r.must(os.WriteFile(r.file(journal), nil, 0o600))
 	}
 	for _, n := range r.cluster.Nodes {
@@ -313,6 +313,8 @@ func (r *run) snapshot() *judge.Evidence {
 	e.Backfilled, err = readJournal(r.file(backfillJournal))
 	r.must(err)
 	e.Repaired, err = readJournal(r.file(repairJournal))
+	r.must(err)
+	e.Parts, err = readJournal(r.file(partsJournal))
 	r.must(err)
 	if r.setup.finish {
 		e.Backups = r.attemptsOf(judge.BackupJob)

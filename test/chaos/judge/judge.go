@@ -120,6 +120,11 @@ var rules = []rule{
 	{"unrepaired-firing", Progress, true, unrepairedFiring},
 	{"wrong-standing", Safety, true, wrongStanding},
 
+	{"ignored-condition", Safety, false, ignoredCondition},
+	{"missing-command", Progress, true, missingCommand},
+	{"missing-cleanup", Progress, true, missingCleanup},
+	{"wrong-cleanup", Safety, false, wrongCleanup},
+
 	{"false-report", Safety, false, falseReport},
 	{"repeated-report", Safety, false, repeatedReport},
 	{"missing-report", Progress, true, missingReport},
