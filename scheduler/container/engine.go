@@ -29,7 +29,7 @@ func engineHost() (string, error) {
 		sockets = append([]string{filepath.Join(dir, "docker.sock"), filepath.Join(dir, "podman", "podman.sock")}, sockets...)
 	}
 	for _, socket := range sockets {
-		if _, err := os.Stat(socket); err == nil {
+		if _, err := os.Stat(socket); err == nil { //nolint:gosec // The agent's own environment names the directory.
 			return "unix://" + socket, nil
 		}
 	}

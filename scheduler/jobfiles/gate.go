@@ -131,7 +131,7 @@ func (g *gate) removeOwn() {
 		case g.isOwn(name, entry):
 			_ = root.Remove(name)
 		}
-		return nil
+		return nil //nolint:nilerr // What cannot be read stays where it is.
 	})
 	for _, dir := range slices.Backward(dirs) {
 		_ = root.Remove(dir)
