@@ -101,6 +101,10 @@ linters:
       - path: ^(tools|test/lib/(browser|netcluster|realstore|smtptest|testutil|testcluster))/
         linters: [gosec]
         text: ^G(122|204|301|302|306|404|70[23])
+      # G703, path traversal: a command opens the files that its own user names.
+      - path: ^command/
+        linters: [gosec]
+        text: ^G703
       # G115, integer overflow: configuration files are at most 32 MiB, and etcd revisions are
       # never negative.
       - path: ^(agent/config|lease/etcd)/

@@ -96,7 +96,7 @@ func translate(args []string, env base.Env) ([]string, error) {
 	}
 	daemonDir := env.ConfigDirs[len(env.ConfigDirs)-1]
 	option, path := "-config-file", cmp.Or(o["config"], daemonDir)
-	switch info, err := os.Stat(path); { //nolint:gosec // the operator names the path
+	switch info, err := os.Stat(path); {
 	case err != nil && path == daemonDir:
 		return nil, base.Failf("no configuration found in %s", daemonDir).WithHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():

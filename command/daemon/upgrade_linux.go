@@ -72,7 +72,7 @@ func (p *agentProcess) inherit() io.ReadCloser {
 func ownBinary() string {
 	resolved, _ := os.Executable()
 	if path, err := exec.LookPath(os.Args[0]); err == nil {
-		named, _ := os.Stat(path) //nolint:gosec // the path of this program
+		named, _ := os.Stat(path)
 		if own, _ := os.Stat(resolved); os.SameFile(named, own) {
 			return path
 		}

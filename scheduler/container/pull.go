@@ -119,7 +119,7 @@ func serverOf(address string) string {
 
 // loginFromProgram asks one of Docker's credential helpers.
 func loginFromProgram(ctx context.Context, program, server string) (login registry.AuthConfig, err error) {
-	cmd := exec.CommandContext(ctx, program, "get") //nolint:gosec // the account's own setting
+	cmd := exec.CommandContext(ctx, program, "get")
 	cmd.Stdin = strings.NewReader(server)
 	output, err := cmd.Output()
 	if err != nil && strings.Contains(string(output), "credentials not found") {
