@@ -213,3 +213,8 @@ func serveCluster(t *testing.T, c api.Cluster) string {
 // nobody is an address at which nothing listens: its port is that of a service that nobody
 // runs, where one that was free a moment ago may be taken.
 const nobody = "http://127.0.0.1:1"
+
+// runNow is like run with the real clock, for an agent that runs jobs.
+func runNow(env map[string]string, args ...string) result {
+	return runWithClock(time.Now, env, args...)
+}

@@ -15,11 +15,6 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// runNow is like run with the real clock, for an agent that runs jobs.
-func runNow(env map[string]string, args ...string) result {
-	return runWithClock(time.Now, env, args...)
-}
-
 func TestFindAndCancelOneRun(t *testing.T) {
 	env := runningAgent(t, `jobs: [{name: long, command: "sleep 600", schedule: manual, concurrencyPolicy: Allow}]`)
 	runsAt := func(at string, options ...string) (records []api.RunRecord) {

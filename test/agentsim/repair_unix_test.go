@@ -80,7 +80,6 @@ const refusedForGap = "it may have been repaired during a gap in this node's rec
 // playRepairInGap lets the twelve firings of minute 1 fail on a lease store. The first node repairs the oldest of them, and the
 // second node never receives the record of that repair.
 func playRepairInGap(t *testing.T, then func(f *fleet, term *terminal, first, second *node)) {
-	testutil.Costly(t)
 	term := newTerminal(t)
 	term.pause = 100 * time.Millisecond
 	play(t, setup{name: "store", size: 2, leases: true, page: 8 << 10, scripted: true}, 1, func(w *world) {
@@ -116,6 +115,7 @@ func (f *fleet) startsOfFiring(due time.Duration) []*process {
 // A state combines the oldest of many requests. The second node has the record of the newest request among them, but has
 // missed the others and cannot ask for them. It must not repeat them, even with -lost.
 func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
+	testutil.Costly(t)
 	playRepairInGap(t, func(f *fleet, term *terminal, first, second *node) {
 		firing := f.minute(1)
 		term.expect(first, "repair -from "+firing, 0, "Repaired 11 of 11")
@@ -129,6 +129,7 @@ func TestNodeWithAGapDoesNotRepeatARepair(t *testing.T) {
 // The combined requests also span a firing that nobody has repaired. The second node refuses that firing only until the
 // state has forgotten the requests.
 func TestRepairWorksAnHourAfterAGap(t *testing.T) {
+	testutil.Costly(t)
 	playRepairInGap(t, func(f *fleet, term *terminal, first, second *node) {
 		const leftOut = 65 * time.Second
 		at := func(due time.Duration) string { return f.began.Add(due).UTC().Format(time.RFC3339) }
