@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/confine"
@@ -16,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/inspect"
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/watch"
@@ -38,6 +40,8 @@ type Agent struct {
 	scheduling
 	monitoring
 	drains     *drain.List
+	orders     *order.Book
+	auditor    *trail.Auditor
 	readiness  *readiness.Monitor
 	preflight  *readiness.Preflight
 	copies     *jobfiles.Copies
@@ -202,6 +206,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.alarms.Start()
 	a.archive.Start()
 	a.drains.Start()
+	a.orders.Start()
 	a.startSelfReports()
 	a.startSweeper()
 	a.startMarks()
@@ -289,6 +294,7 @@ func (a *Agent) catchUp(ctx context.Context) error {
 // else. If ctx ends first, it cancels the running jobs. See also ErrStopHangs. Stop is idempotent.
 func (a *Agent) Stop(ctx context.Context) error {
 	a.quiescing.Store(true)
+	a.orders.Suspend()
 	a.dispatcher.Quiesce()
 	a.stopping.Do(func() { a.stopErr = a.shutdown(ctx) })
 	return a.stopErr

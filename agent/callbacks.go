@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
@@ -41,6 +42,12 @@ func (a *Agent) confirmDrain(ctx context.Context, since time.Time) error {
 func (a *Agent) showRound(ctx context.Context, q peer.RoundQuery) (api.Chain, error) {
 	return a.inspector.Round(ctx, q)
 }
+
+func (a *Agent) answerOrders(ctx context.Context, q peer.OrderQuery) []api.Order {
+	return a.orders.Answer(ctx, q)
+}
+
+func (a *Agent) leftOrders() []health.Problem { return a.orders.Problems() }
 
 func (a *Agent) olderMembers() []string { return a.inspector.MembersBefore(version.Source) }
 

@@ -365,7 +365,7 @@ func TestCaseSeriesThatNeverGo(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, j := range a.config.Load().Jobs {
-			if _, err := a.dispatcher.StartJob(t.Context(), j.Name, 0); err != nil {
+			if _, err := a.dispatcher.StartJob(t.Context(), j.Name, scheduler.StartOptions{}); err != nil {
 				t.Fatal(err)
 			}
 		}

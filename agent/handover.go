@@ -130,6 +130,7 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		a.change.Unlock()
 		a.quiescing.Store(true)
 		a.handingOver = true
+		a.orders.Suspend()
 		if b := a.coordination.running(); b != nil {
 			b.PrepareHandover()
 		}

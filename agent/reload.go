@@ -48,7 +48,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	}
 	before := a.loaded.Load()
 	status := inspect.LoadStatus{
-		Trigger: string(trigger), By: scheduler.Requester(ctx), At: a.clock.Now(), LoadedAt: before.LoadedAt,
+		Trigger: string(trigger), By: httpapi.Requester(ctx), At: a.clock.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
 	}
 	old := a.config.Load()

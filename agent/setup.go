@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/scheduler/jobfiles"
@@ -36,6 +37,9 @@ func (a *Agent) wire(cfg *config.Config) error {
 	}
 	a.wireCluster()
 	a.inspector = inspect.New(a.inspectorConfig())
+	a.orders = order.New(order.Config{
+		Node: a.node, History: a.history, Records: a.inspector, Requests: httpapi.NewOrderRequests(a.apiConfig()), Logger: a.logger("orders"),
+	})
 	a.web = newWebServer(a.opts, a.apiConfig())
 	a.registerStops()
 	return nil
@@ -121,6 +125,7 @@ func (a *Agent) wireCluster() {
 		Node: local, Logger: a.logger("http"), Apply: a.applied, IsWorker: members.IsWorker,
 		Sample:       a.reports.Sample,
 		Round:        a.showRound,
+		Orders:       a.answerOrders,
 		Drained:      a.drains.Confirm,
 		PauseChanged: a.events.PauseChanged,
 		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil },
@@ -129,6 +134,10 @@ func (a *Agent) wireCluster() {
 	a.backends = &backends{
 		base: a.base, history: a.history, membership: a.membership, replicator: a.replicator,
 		guard: a.guard, drains: a.drains, readiness: a.readiness, metrics: a.metrics, applied: a.applied, jobStatus: a.dispatcher.Job,
+	}
+	a.auditor = &trail.Auditor{
+		Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,
+		Synced: a.replicator.Synced, Volatile: a.replicator.Volatile,
 	}
 	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,
@@ -152,6 +161,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		Archive:      a.archive,
 		Durable:      a.durable(),
 		Actions:      a.actions,
+		Auditor:      a.auditor,
 		Peers:        a.peers,
 		Cluster:      clusterState{a.coordination, a.diagnosis, a.membership.roster},
 		Members:      a.membership.roster,
@@ -159,6 +169,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },
 		Undelivered:  a.reports.Reporter.Undelivered,
 		WhyNoAlerts:  a.alarms.WhyNoAlerts,
+		LeftOrders:   a.leftOrders,
 	}
 }
 
@@ -166,17 +177,14 @@ func (a *Agent) inspectorConfig() inspect.Config {
 func (a *Agent) apiConfig() httpapi.Config {
 	tester := notifier.Tester{Sender: a.reports, View: a.coordination.View, ProblemSender: a.alarms.ProblemSender, Ask: a.peers.Sample}
 	return httpapi.Config{
-		Config:    a.inspectorConfig(),
-		Inspector: a.inspector,
-		Logger:    a.logger("http"),
-		Reload:    func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
-		Ready:     a.ready,
-		Contact:   a.firstContact,
-		Apply:     a.applied,
-		Auditor: &trail.Auditor{
-			Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,
-			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile,
-		},
+		Config:      a.inspectorConfig(),
+		Inspector:   a.inspector,
+		Logger:      a.logger("http"),
+		Reload:      func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
+		Ready:       a.ready,
+		Contact:     a.firstContact,
+		Apply:       a.applied,
+		Orders:      a.orders,
 		Drains:      a.drains,
 		Leave:       a.leave,
 		Events:      a.events,
@@ -208,4 +216,5 @@ func (a *Agent) registerStops() {
 	a.down.pushFunc(a.guard.Stop)
 	a.down.pushFunc(a.readiness.Stop)
 	a.down.pushFunc(a.preflight.Stop)
+	a.down.pushFunc(a.orders.Stop)
 }

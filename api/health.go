@@ -66,6 +66,8 @@ const (
 	CodeJobRemoved = "job-removed"
 	// CodeFileEmptied is used only in onProblem, for a configuration file that had jobs and has become empty.
 	CodeFileEmptied = "file-emptied"
+	// CodeOrderUnfinished is used only in onProblem, for an order that has left work; see Order.Reported.
+	CodeOrderUnfinished = "order-unfinished"
 	// CodeDatesEnd and CodeTokenExpires mean that a file in except, or a reusable token, runs out. They are used with
 	// KindTrouble, but do not change the exit code of status.
 	CodeDatesEnd     = "dates-end"

@@ -197,7 +197,8 @@ type Run struct {
 	Trigger string   `json:"trigger,omitempty"` // schedule, late, retry, reboot, manual, after
 	Attempt int      `json:"attempt,omitempty"` // from 1
 	Node    string   `json:"node,omitempty"`
-	By      string   `json:"by,omitempty"` // who asked for a manual start
+	By      string   `json:"by,omitempty"`  // who asked for a manual start
+	Key     string   `json:"key,omitempty"` // see Client.StartWithKey; for the start of an order, the ID of the order
 	Notes   []string `json:"notes,omitempty"`
 	RetryAt Instant  `json:"retry_at,omitzero"` // when the next attempt is due after this failure
 	Version int64    `json:"version,omitempty"` // the applied version that defined the job
@@ -360,6 +361,7 @@ type RunningRun struct {
 	Trigger   string  `json:"trigger"`         // as in Run
 	Attempt   int     `json:"attempt"`         // from 1
 	By        string  `json:"by,omitempty"`    // as in Run
+	Key       string  `json:"key,omitempty"`   // as in Run
 	Firing    Instant `json:"firing,omitzero"` // scheduled instant; absent if there is none
 	// Unreachable is set if the node cannot be reached. The run may have ended.
 	Unreachable bool `json:"unreachable,omitempty"`

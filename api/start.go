@@ -56,6 +56,12 @@ func (c *Client) StartWith(ctx context.Context, job, node string, parameters map
 	return post[Start](ctx, c, jobPath(job, "start", "node", node), StartRequest{parameters})
 }
 
+// StartWithKey is like StartWith, but the agent stores key with the run. If the response is lost, a random key identifies the
+// run; see Run.Key. A key has up to 64 letters, digits and hyphens. Version 0.12 ignores it.
+func (c *Client) StartWithKey(ctx context.Context, job, node, key string, parameters map[string]string) (Start, error) {
+	return c.start(ctx, jobPath(job, "start", "node", node, "key", key), parameters)
+}
+
 // CancelOn is Cancel on another node. A failure on that node is returned as a failed Start, not an
 // error.
 func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) {

@@ -29,7 +29,7 @@ func TestAdoptedRunHoldsItsJob(t *testing.T) {
 		t.Error("an adopted run does not count as running")
 	}
 	testutil.Await(t, "PID", func() bool { s, _ := a.Job("export"); return len(s.PIDs) == 1 })
-	if _, err := a.Dispatcher.StartJob(t.Context(), "export", 0); err == nil {
+	if _, err := a.Dispatcher.StartJob(t.Context(), "export", StartOptions{}); err == nil {
 		t.Error("started in spite of Forbid")
 	}
 	if err := a.CancelJob(t.Context(), "removed"); err != nil {
@@ -67,7 +67,7 @@ func TestAdoptedRunIsReplacedOrCancelled(t *testing.T) {
 	}})
 	replaced, cancelled := a.outlive("replaced", "sleep 600"), a.outlive("cancelled", "sleep 600")
 	a.adopt(t, replaced, cancelled)
-	id, err := a.Dispatcher.StartJob(t.Context(), "replaced", 0)
+	id, err := a.Dispatcher.StartJob(t.Context(), "replaced", StartOptions{})
 	must(t, err)
 	if replaced.Process.Alive() {
 		t.Error("the new run started while the old one went on")
@@ -159,7 +159,7 @@ func TestHandoverDuringARound(t *testing.T) {
 	must(t, old.Start(t.Context()))
 	at, _, err := old.Chains.NewRound("first")
 	must(t, err)
-	_, err = old.Chains.StartRound(t.Context(), "first", at, 0)
+	_, err = old.Chains.StartRound(t.Context(), "first", at, StartOptions{})
 	must(t, err)
 	old.Suspend(t.Context())
 	handover := old.HandOver()

@@ -24,11 +24,11 @@ func TestNoSecondBackfillAfterItsRecordWasDropped(t *testing.T) {
 				return behaviour{}
 			}
 			second := func(h *harness) {
-				_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, false, 0)
+				_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, false, StartOptions{})
 				must(h.t, err)
 				wait(time.Minute)
 				wait(30 * time.Hour)
-				_, err = h.StartFiring(h.t.Context(), "dump", oneOClock, false, 0)
+				_, err = h.StartFiring(h.t.Context(), "dump", oneOClock, false, StartOptions{})
 				wantError(h.t, err, ErrRan)
 			}
 			if how == "down" {
@@ -62,14 +62,14 @@ func TestWaitingBackfillEndsWhenItsNodeIsCutOff(t *testing.T) {
 		c.begin(testJob(t, "hog", "10 1 * * *", leader, uses("db", 1)),
 			testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump"), uses("db", 1)))
 		wait(75 * time.Minute)
-		_, err := c.c.StartFiring(t.Context(), "step", oneOClock, false, 0)
+		_, err := c.c.StartFiring(t.Context(), "step", oneOClock, false, StartOptions{})
 		require.ErrorAs(t, err, new(*WaitingError), "the backfill should wait for a slot")
 		c.cut(c.c)
 		wait(20 * time.Minute)
-		_, err = c.a.StartFiring(t.Context(), "step", oneOClock, false, 0)
+		_, err = c.a.StartFiring(t.Context(), "step", oneOClock, false, StartOptions{})
 		must(t, err)
 		wait(10 * time.Minute)
-		_, err = c.a.Dispatcher.StartJob(t.Context(), "dump", 0) // this write drops the outcome from the state
+		_, err = c.a.Dispatcher.StartJob(t.Context(), "dump", StartOptions{}) // this write drops the outcome from the state
 		must(t, err)
 		wait(time.Minute)
 		c.cut()

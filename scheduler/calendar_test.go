@@ -288,7 +288,7 @@ func (c *calendar) intervene(h *harness, job string) {
 	case 1:
 		c.logf("cancel the retries of %s: %v", job, h.CancelRetries(c.t.Context(), job))
 	default:
-		id, err := h.Dispatcher.StartJob(c.t.Context(), job, 0)
+		id, err := h.Dispatcher.StartJob(c.t.Context(), job, StartOptions{})
 		if c.logf("run %s on %s: %s %v", job, h.node(), id, err); err == nil {
 			c.accepted = append(c.accepted, history.Run{ID: id, Job: job, Node: h.node()})
 		}
@@ -393,7 +393,7 @@ func (c *calendar) backfill(h *harness, job string) {
 	if j := c.files[job]; j != nil && c.serves(h) {
 		at := j.Schedule.Prev(time.Now().Add(-3*c.while()), j.Location)
 		c.asked[slot{job, at.Unix()}] = true
-		_, err := h.StartFiring(c.t.Context(), job, at, false, 0)
+		_, err := h.StartFiring(c.t.Context(), job, at, false, StartOptions{})
 		c.logf("backfill %s %v: %v", job, at.UTC(), err)
 	}
 }

@@ -77,7 +77,7 @@ func TestChainThatStops(t *testing.T) {
 		equal(t, "then", []string{h.steps(t)}, []string{"dump succeeded, check failed, upload blocked, tidy succeeded, "})
 
 		broken = false
-		if _, err := h.StartFiring(context.Background(), "check", time.Now().Truncate(time.Hour), true, 0); err != nil {
+		if _, err := h.StartFiring(context.Background(), "check", time.Now().Truncate(time.Hour), true, StartOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		wait(time.Second)
@@ -134,7 +134,7 @@ func (h *harness) startRound(name string) {
 	h.t.Helper()
 	at, firsts, err := h.Chains.NewRound(name)
 	for _, job := range firsts {
-		_, failure := h.Chains.StartRound(h.t.Context(), job.Name, at, 0)
+		_, failure := h.Chains.StartRound(h.t.Context(), job.Name, at, StartOptions{})
 		err = errors.Join(err, failure)
 	}
 	if err != nil {
@@ -178,7 +178,7 @@ func TestStartWithValuesIsNotRetriedWithDefaults(t *testing.T) {
 		wait(time.Minute)
 		at, _, err := h.Chains.NewRound("first")
 		must(t, err)
-		_, err = h.Chains.StartRound(WithParameters(h.t.Context(), map[string]string{"DAY": "monday"}), "first", at, 0)
+		_, err = h.Chains.StartRound(h.t.Context(), "first", at, StartOptions{Parameters: map[string]string{"DAY": "monday"}})
 		must(t, err)
 		wait(time.Minute)
 		equal(t, "starts", h.firings("first"), []string{"00:01/1"})
@@ -191,7 +191,7 @@ func TestRoundIsRepeatedFromAStepOn(t *testing.T) {
 		co := newFakeCoordinator(leading())
 		h.begin(true, co, chain(t, leader)...)
 		wait(90 * time.Minute)
-		if _, err := h.StartFiring(h.t.Context(), "check", oneOClock, true, 0); err != nil {
+		if _, err := h.StartFiring(h.t.Context(), "check", oneOClock, true, StartOptions{}); err != nil {
 			t.Error(err)
 		}
 		wait(time.Second)

@@ -195,7 +195,7 @@ func TestStalledStore(t *testing.T) {
 			t.Errorf("why: %+v", v)
 		}
 		must(t, h.StartJob(t.Context(), "manual"))
-		if _, err := h.StartFiring(t.Context(), "leader", oneOClock.Add(-59*time.Minute), false, 0); !errors.As(err, new(*NotStartedError)) {
+		if _, err := h.StartFiring(t.Context(), "leader", oneOClock.Add(-59*time.Minute), false, StartOptions{}); !errors.As(err, new(*NotStartedError)) {
 			t.Errorf("a backfill: %v", err)
 		}
 		wait(time.Minute)
@@ -242,7 +242,7 @@ func TestSlowStoreDoesNotLetAManualStartPassForbid(t *testing.T) {
 		wait(61 * time.Second)
 		c.b.co.stall(true)
 		time.AfterFunc(3*time.Second, func() { c.b.co.stall(false) })
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err == nil || !strings.Contains(err.Error(), "still running on a") {
 			t.Errorf("manual start: %v", err)
 		}
 		c.ran("j", "a 00:01/1")
@@ -334,7 +334,7 @@ func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
 		c.c.lasts("j", 2*time.Minute)
 		c.begin(testJob(t, "j", "0 0 * * *", leader))
 		wait(time.Second)
-		_, err := c.c.StartFiring(t.Context(), "j", oneOClock.Add(-25*time.Hour), true, 0)
+		_, err := c.c.StartFiring(t.Context(), "j", oneOClock.Add(-25*time.Hour), true, StartOptions{})
 		must(t, err)
 		wait(time.Second)
 		c.b.Dispatcher.mu.Lock()
@@ -386,7 +386,7 @@ func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 			must(t, c.c.StartJob(t.Context(), "j"))
 			c.cut(c.a)
 			wait(10 * time.Minute)
-			if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on c") {
+			if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err == nil || !strings.Contains(err.Error(), "still running on c") {
 				t.Errorf("a second manual start: %v", err)
 			}
 			if s, _ := c.b.Job("j"); s.Retry == nil || s.Retry.Deferred != "the job is still running on c" {
@@ -450,7 +450,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 			c.b.Dispatcher.mu.Unlock()
 		}, []string{"b 02:00/1"}, []string{"b 02:00/1"}, 1},
 		"a user repeats it": {0, func(c *cluster) {
-			_, err := c.c.StartFiring(c.t.Context(), "check", oneOClock, true, 0)
+			_, err := c.c.StartFiring(c.t.Context(), "check", oneOClock, true, StartOptions{})
 			must(c.t, err)
 		}, []string{"b 02:00/1", "c 01:00/1"}, []string{"b 01:00/1", "b 02:00/1"}, 1},
 	} {
@@ -491,7 +491,7 @@ func TestBackfillRunsOnceInTheCluster(t *testing.T) {
 		c.a.co.stall(true)
 		wait(2 * time.Hour)
 		backfill := func(h *harness, at time.Time) error {
-			_, err := h.StartFiring(t.Context(), "j", at, false, 0)
+			_, err := h.StartFiring(t.Context(), "j", at, false, StartOptions{})
 			return err
 		}
 		c.cut(c.a)
@@ -526,7 +526,7 @@ func TestBackfillOfAStepNeedsARecordThatItHasNotRun(t *testing.T) {
 		wait(5 * time.Minute)
 		c.c.co.tell()
 		backfill := func(h *harness, job string) error {
-			_, err := h.StartFiring(t.Context(), job, oneOClock, false, 0)
+			_, err := h.StartFiring(t.Context(), job, oneOClock, false, StartOptions{})
 			return err
 		}
 		wantError(t, backfill(c.c, "upload"), ErrRan)
@@ -548,7 +548,7 @@ func TestBackfillNeedsTheJobsOfTheMajority(t *testing.T) {
 		c.differs = true
 		h.begin(true, c, testJob(t, "j", "0 * * * *", leader))
 		wait(time.Minute)
-		if _, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-2*time.Hour), false, 0); !strings.Contains(fmt.Sprint(err), "no majority has the jobs") {
+		if _, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-2*time.Hour), false, StartOptions{}); !strings.Contains(fmt.Sprint(err), "no majority has the jobs") {
 			t.Errorf("the answer is %v", err)
 		}
 	})

@@ -40,7 +40,7 @@ func TestFailureBeforeAStepDoesNotPermitItsBackfill(t *testing.T) {
 		if round, _ := c.c.Chains.Round("dump", oneOClock); round.Steps[1].State != "" {
 			t.Errorf("the step is shown as %s", round.Steps[1].State)
 		}
-		_, err := c.c.StartFiring(t.Context(), "upload", oneOClock, false, 0)
+		_, err := c.c.StartFiring(t.Context(), "upload", oneOClock, false, StartOptions{})
 		wantError(t, err, ErrMayHaveRun)
 		c.ran("upload", "a 01:00/1", "a 02:00/1")
 	})
@@ -58,7 +58,7 @@ func TestBackfillOfABlockedStepNeedsAllLaterRecords(t *testing.T) {
 				if name == "gap" {
 					c.c.history.Replica.Merge(history.Batch{ReplicaID: "d", Node: "d", After: 5, Upto: 6, Paged: true})
 				}
-				_, err := c.c.StartFiring(t.Context(), "upload", oneOClock, false, 0)
+				_, err := c.c.StartFiring(t.Context(), "upload", oneOClock, false, StartOptions{})
 				wantError(t, err, want)
 			})
 		})
@@ -166,7 +166,7 @@ func TestGapAfterAWipedMajorityIsRecordedOnce(t *testing.T) {
 
 		for _, h := range c.nodes() {
 			equal(t, "misses on "+h.node(), h.history.missedOf("j"), []string{"03:00:00 fenced x2"})
-			_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(time.Hour), false, 0)
+			_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(time.Hour), false, StartOptions{})
 			wantError(t, err, ErrMayHaveRun)
 		}
 	})

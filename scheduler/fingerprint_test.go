@@ -18,7 +18,7 @@ func TestApprovalAppliesOnlyToTheValuesThatWereShown(t *testing.T) {
 			return Approval{Job: "ask", At: round.At, Granted: true, IfUnchanged: round.Fingerprints(nil)["ask"]}
 		}
 		before := approvalOfShown()
-		_, err := c.a.StartFiring(t.Context(), "load", before.At, true, 0)
+		_, err := c.a.StartFiring(t.Context(), "load", before.At, true, StartOptions{})
 		require.NoError(t, err)
 		wait(5 * time.Second)
 

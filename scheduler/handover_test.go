@@ -56,12 +56,12 @@ func TestBackfillThatNeverStartedCanBeAskedForAgain(t *testing.T) {
 				wait(90 * time.Minute)
 				h.begin(false, nil, hog, j)
 				wait(35 * time.Minute)
-				_, err := h.StartFiring(t.Context(), "j", oneOClock, false, 0)
+				_, err := h.StartFiring(t.Context(), "j", oneOClock, false, StartOptions{})
 				wantWaiting(t, err)
 				h = drop(h, hog)
 				h.Apply(Plan{Jobs: []*jobspec.Job{hog, j}})
 				wait(time.Hour)
-				_, err = h.StartFiring(t.Context(), "j", oneOClock, false, 0)
+				_, err = h.StartFiring(t.Context(), "j", oneOClock, false, StartOptions{})
 				wantError(t, err, nil)
 			})
 		})
@@ -80,7 +80,7 @@ func TestManualRoundThatWaitsForASlotSurvivesAnUpgradeInPlace(t *testing.T) {
 		at, firsts, err := h.Chains.NewRound("a")
 		must(t, err)
 		for _, first := range firsts {
-			_, err = h.Chains.StartRound(t.Context(), first.Name, at, 0)
+			_, err = h.Chains.StartRound(t.Context(), first.Name, at, StartOptions{})
 			wantWaiting(t, err)
 		}
 		next, co := upgradeInPlace(h, Plan{Elect: true, Jobs: jobs}), store.connect(cutOff())

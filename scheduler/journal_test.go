@@ -209,7 +209,7 @@ func TestAcceptedStartHasOneRecordAfterACrash(t *testing.T) {
 		crashing(t, func(h *harness) {
 			h.takesTenMinutes(jobs...)
 			wait(2 * time.Minute)
-			id, _ = h.Dispatcher.StartJob(h.t.Context(), "j", 0)
+			id, _ = h.Dispatcher.StartJob(h.t.Context(), "j", StartOptions{})
 			wait(crashAfter)
 		}, check, check)
 	}

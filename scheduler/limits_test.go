@@ -102,7 +102,7 @@ func TestManualStartWaitsForASlot(t *testing.T) {
 		h.takesTenMinutes(testJob(t, "boot", "@reboot", db), testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db), testJob(t, "c", "@yearly", db))
 		wait(time.Minute)
 		for _, name := range []string{"a", "b", "c"} {
-			id, err := h.Dispatcher.StartJob(t.Context(), name, 0)
+			id, err := h.Dispatcher.StartJob(t.Context(), name, StartOptions{})
 			assert.ErrorAs(t, err, new(*WaitingError), "job %s should wait for a slot", name)
 			assert.NotEmpty(t, id, "run ID of job %s", name)
 		}
@@ -125,7 +125,7 @@ func TestWaitingManualStartThatIsRefusedHasARecord(t *testing.T) {
 		h.takesTenMinutes(boot, testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db))
 		wait(time.Minute)
 		for _, name := range []string{"a", "b"} {
-			_, err := h.Dispatcher.StartJob(t.Context(), name, 0)
+			_, err := h.Dispatcher.StartJob(t.Context(), name, StartOptions{})
 			assert.ErrorAs(t, err, new(*WaitingError), "job %s should wait for a slot", name)
 		}
 		h.Apply(Plan{Jobs: []*jobspec.Job{boot, testJob(t, "a", "@yearly", db, func(j *jobspec.Job) { j.Enabled = false })}})
@@ -140,7 +140,7 @@ func TestWaitingFiringThatIsStartedByHandRunsOnce(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.takesTenMinutes(testJob(t, "a", "1 0 * * *", uses("db", 1)), testJob(t, "b", "1 0 * * *", uses("db", 1)))
 		wait(2 * time.Minute)
-		_, err := h.StartFiring(h.t.Context(), "b", time.Now().Add(-time.Minute), false, 0)
+		_, err := h.StartFiring(h.t.Context(), "b", time.Now().Add(-time.Minute), false, StartOptions{})
 		assert.ErrorAs(h.t, err, new(*WaitingError), "the firing should wait for a slot")
 		wait(time.Hour)
 		h.started("a@00:01:00 b@00:11:00")
@@ -225,9 +225,9 @@ func TestManualRoundRunsOnceAfterItsNodeWasCutOff(t *testing.T) {
 		wait(2 * time.Minute)
 		at, _, err := c.c.Chains.NewRound("x")
 		must(t, err)
-		_, err = c.c.Chains.StartRound(t.Context(), "x", at, 0)
+		_, err = c.c.Chains.StartRound(t.Context(), "x", at, StartOptions{})
 		wantWaiting(t, err)
-		_, err = c.c.Chains.StartRound(t.Context(), "y", at, 0)
+		_, err = c.c.Chains.StartRound(t.Context(), "y", at, StartOptions{})
 		must(t, err)
 		wait(time.Minute)
 		c.cut(c.c)
@@ -249,7 +249,7 @@ func TestWaitingRepeatSeesHowTheOtherStepsHaveEnded(t *testing.T) {
 		begin(testJob(t, "hog", "1 1 * * *", leader, uses("db", 1)), testJob(t, "dump", atOne, leader), testJob(t, "x", atOne, leader, after("dump"), uses("db", 1)),
 			testJob(t, "y", atOne, leader, after("dump")), testJob(t, "last", atOne, leader, after("x", "y")))
 		wait(65 * time.Minute)
-		_, err := h.StartFiring(t.Context(), "x", oneOClock, true, 0)
+		_, err := h.StartFiring(t.Context(), "x", oneOClock, true, StartOptions{})
 		wantWaiting(t, err)
 		wait(time.Hour)
 		equal(t, "x", h.runner.of("x"), []string{"01:00:00", "01:21:00"})
@@ -304,7 +304,7 @@ func TestOlderFiringDoesNotReplaceAManualRun(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 30 * time.Minute} }
 		h.begin(false, nil, testJob(t, "other", "50 0 * * *", uses("db", 1)), testJob(t, "j", "0 1 * * *", uses("db", 1), concurrency(jobspec.Replace)))
 		wait(65 * time.Minute)
-		id, _ := h.Dispatcher.StartJob(t.Context(), "j", 0) // the error says that it waits
+		id, _ := h.Dispatcher.StartJob(t.Context(), "j", StartOptions{}) // the error says that it waits
 		wait(time.Hour)
 		if last, _ := h.history.LastRun("j"); last.ID != id || last.Outcome != history.Success {
 			t.Errorf("last run: %+v", last)

@@ -37,19 +37,14 @@ var (
 	ErrMayHaveRun = fmt.Errorf("%w, or it is too old to tell", ErrRan)
 )
 
-// requesterKey is the context key of WithRequester.
-type requesterKey struct{}
-
-// WithRequester returns a context for StartJob and StartFiring that identifies the requester, for the run's
-// record.
-func WithRequester(ctx context.Context, by string) context.Context {
-	return context.WithValue(ctx, requesterKey{}, by)
-}
-
-// Requester returns the requester that WithRequester has added to the context, or "".
-func Requester(ctx context.Context) string {
-	by, _ := ctx.Value(requesterKey{}).(string)
-	return by
+// StartOptions holds the optional parts of a manual start.
+type StartOptions struct {
+	// By identifies the requester, and Key the request. The run's record gets both.
+	By, Key string
+	// Parameters has values for the job's parameters. Invalid values cause a *jobspec.ParameterError.
+	Parameters map[string]string
+	// Watch is how long the call watches the process, because a shell reports a missing program only by its exit code.
+	Watch time.Duration
 }
 
 // NotStartedError gives the reason why a manual start failed.
@@ -72,16 +67,15 @@ func (e *WaitingError) Error() string { return e.Reason }
 // manualSlotWait is how long a manual start waits for its slots before it returns a *WaitingError.
 const manualSlotWait = time.Second
 
-// StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It then
-// watches the process for up to the duration watch, because a shell reports a missing program only by its exit
-// code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError. With
+// StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. The
+// error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError. With
 // concurrencyPolicy Replace, the old runs must end first. If ctx ends during that wait, StartJob returns
 // the run ID and the context's error, and the job still starts.
-func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
+func (d *Dispatcher) StartJob(ctx context.Context, name string, o StartOptions) (runID string, err error) {
 	d.mu.Lock()
-	d.reboots.take(ctx, name)
+	d.reboots.take(ctx, name, o.Parameters)
 	d.mu.Unlock()
-	return d.manual.start(ctx, name, core.Request{Action: core.StartJob}, watch)
+	return d.manual.start(ctx, name, core.Request{Action: core.StartJob}, o)
 }
 
 // StartFiring runs a past firing of a job. It refuses a firing that may already have run, unless again is set.
@@ -89,23 +83,23 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 // job are repeated too. If again is set, the "with" argument can name more enabled jobs of the chain, other
 // than approvals, for their owners to repeat. They are repeated only if the call returns a run ID or a
 // *WaitingError.
-func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration, with ...string) (runID string, err error) {
+func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, o StartOptions, with ...string) (runID string, err error) {
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
 	}
-	return d.manual.start(ctx, name, core.Request{Action: core.Backfill, Firing: millis(at), Again: again, With: d.plan.names().IDs(with)}, watch)
+	return d.manual.start(ctx, name, core.Request{Action: core.Backfill, Firing: millis(at), Again: again, With: d.plan.names().IDs(with)}, o)
 }
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
 // StartJob, and ErrRan if a concurrent request got the same round.
-func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return cs.manual.start(ctx, name, core.Request{Action: core.StartRound, Firing: millis(at)}, watch)
+func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, o StartOptions) (runID string, err error) {
+	return cs.manual.start(ctx, name, core.Request{Action: core.StartRound, Firing: millis(at)}, o)
 }
 
 // start submits a request for the named job, and waits as StartJob describes. mu is not held.
-func (s *manualStarts) start(ctx context.Context, name string, q core.Request, watch time.Duration) (runID string, err error) {
+func (s *manualStarts) start(ctx context.Context, name string, q core.Request, o StartOptions) (runID string, err error) {
 	s.mu.Lock()
-	active, err := s.admit(ctx, name, q, s.prepareValues(ctx, name, q))
+	active, err := s.admit(name, q, o, s.prepareValues(ctx, name, q))
 	if err == nil {
 		runID, active.awaited = active.record.ID, true
 	}
@@ -121,10 +115,10 @@ func (s *manualStarts) start(ctx context.Context, name string, q core.Request, w
 	} else if active.refusal != nil {
 		return "", active.refusal
 	}
-	if watch > 0 {
+	if o.Watch > 0 {
 		select {
 		case <-active.done:
-		case <-time.After(watch):
+		case <-time.After(o.Watch):
 		case <-ctx.Done():
 		}
 	}

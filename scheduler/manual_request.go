@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,7 +44,7 @@ func (p *jobTable) startable(name string) error {
 }
 
 // admit checks a manual start, and submits it. secrets is the result of prepareValues.
-func (s *manualStarts) admit(ctx context.Context, name string, q core.Request, secrets []string) (*activeRun, error) {
+func (s *manualStarts) admit(name string, q core.Request, o StartOptions, secrets []string) (*activeRun, error) {
 	if err := s.plan.startable(name); err != nil {
 		return nil, err
 	}
@@ -65,10 +64,10 @@ func (s *manualStarts) admit(ctx context.Context, name string, q core.Request, s
 	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.activeRuns) > 0 || s.roles.runsUnseenOn(e, sharedLane) != ""):
 		return nil, s.forbidden(e, q)
 	}
-	if len(parametersIn(ctx)) > 0 && len(q.With) > 0 {
+	if len(o.Parameters) > 0 && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}
-	parameters, err := s.parametersFor(ctx, e, q)
+	parameters, err := s.parametersFor(e, q, o.Parameters)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +80,7 @@ func (s *manualStarts) admit(ctx context.Context, name string, q core.Request, s
 		// Let the owner start this job, so that its wait does not block the other jobs.
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
-	record := history.Run{ID: newRunID(s.now()), By: Requester(ctx), Backfill: q.Action == core.Backfill && !q.Again}
+	record := history.Run{ID: newRunID(s.now()), By: o.By, Key: o.Key, Backfill: q.Action == core.Backfill && !q.Again}
 	record.Values = recordedParameters(parameters, secrets)
 	record.Trial = len(parameters) > 0 && s.plan.isTrial(e, q, record.Values)
 	if q.Action == core.Backfill && e.chained() {

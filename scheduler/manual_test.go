@@ -17,7 +17,7 @@ import (
 // startJob starts a job without watching its process. A job that does not start is no
 // error: the tests look for that in the history.
 func startJob(ctx context.Context, d *Dispatcher, name string) error {
-	_, err := d.StartJob(ctx, name, 0)
+	_, err := d.StartJob(ctx, name, StartOptions{})
 	if _, ok := errors.AsType[*NotStartedError](err); ok {
 		return nil
 	}
@@ -36,11 +36,11 @@ func TestManualStartHeldByForbid(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
 		h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(jobspec.Forbid)))
-		id, err := h.Dispatcher.StartJob(t.Context(), "j", time.Second)
+		id, err := h.Dispatcher.StartJob(t.Context(), "j", StartOptions{Watch: time.Second})
 		if err != nil || len(id) != 32 {
 			t.Fatalf("run %q: %v", id, err)
 		}
-		id, err = h.Dispatcher.StartJob(t.Context(), "j", time.Second)
+		id, err = h.Dispatcher.StartJob(t.Context(), "j", StartOptions{Watch: time.Second})
 		var refusal *NotStartedError
 		require.ErrorAs(t, err, &refusal, "the second start should be refused")
 		assert.Equal(t, RunningText, refusal.Reason, "reason for the refusal")
@@ -64,11 +64,11 @@ func TestStartWithWrongParametersClaimsNothing(t *testing.T) {
 		h.begin(true, c, testJob(t, "boot", "@reboot", leader), testJob(t, "j", "1 0 * * *", leader))
 		due := time.Now().Add(time.Minute)
 		wait(62 * time.Second)
-		ctx := WithParameters(t.Context(), map[string]string{"TYPO": "1"})
-		if _, err := h.Dispatcher.StartJob(ctx, "boot", 0); !errors.As(err, new(*jobspec.ParameterError)) {
+		typo := StartOptions{Parameters: map[string]string{"TYPO": "1"}}
+		if _, err := h.Dispatcher.StartJob(t.Context(), "boot", typo); !errors.As(err, new(*jobspec.ParameterError)) {
 			t.Errorf("StartJob: %v", err)
 		}
-		if _, err := h.StartFiring(ctx, "j", due, false, 0); !errors.As(err, new(*jobspec.ParameterError)) {
+		if _, err := h.StartFiring(t.Context(), "j", due, false, typo); !errors.As(err, new(*jobspec.ParameterError)) {
 			t.Errorf("StartFiring: %v", err)
 		}
 		c.set(leading())
@@ -98,11 +98,11 @@ func TestForbidRefusesAStartBesideAPeerWithoutAMajority(t *testing.T) {
 				Peers: []election.Peer{{Host: peer, NodeName: peer, InstanceID: "i" + peer, Status: election.StatusAgreed}}}))
 		}
 		wait(time.Second)
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err == nil || !strings.Contains(err.Error(), "still running on a") {
 			t.Errorf("beside the run: %v", err)
 		}
 		wait(10 * time.Minute)
-		_, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0)
+		_, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{})
 		must(t, err)
 	})
 }
@@ -116,13 +116,13 @@ func TestForbidWaitsOutAGapInTheMajority(t *testing.T) {
 		c.cut(c.b)
 		wait(time.Millisecond)
 		time.AfterFunc(5*time.Second, func() { c.cut() })
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err == nil || !strings.Contains(err.Error(), "still running on a") {
 			t.Errorf("in a gap: %v", err)
 		}
 		c.cut(c.b)
 		wait(time.Millisecond)
 		asked := time.Now()
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err != nil || time.Since(asked) > 11*time.Second {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err != nil || time.Since(asked) > 11*time.Second {
 			t.Errorf("in a partition, after %v: %v", time.Since(asked), err)
 		}
 	})
@@ -133,11 +133,11 @@ func TestForbidWaitsForTheMajorityAfterTheAgentHasStarted(t *testing.T) {
 		c.a.lasts("j", 10*time.Minute)
 		c.cut(c.b)
 		c.begin(testJob(t, "j", atOne, leader, concurrency(jobspec.Forbid)))
-		_, err := c.a.Dispatcher.StartJob(t.Context(), "j", 0)
+		_, err := c.a.Dispatcher.StartJob(t.Context(), "j", StartOptions{})
 		must(t, err)
 		c.b.begin(true, c.b.co, c.jobs...)
 		time.AfterFunc(time.Second, func() { c.cut() })
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", StartOptions{}); err == nil || !strings.Contains(err.Error(), "still running on a") {
 			t.Errorf("just after the start: %v", err)
 		}
 	})

@@ -93,7 +93,7 @@ func TestRepeatedRoundStartsNoNewStepWithoutItsApproval(t *testing.T) {
 		begin(dump, check, slow)
 		wait(65 * time.Minute)
 		reload(dump, check, slow, testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "deploy", atOne, leader, after("check", "ask")))
-		_, err := h.StartFiring(t.Context(), "check", oneOClock, true, 0)
+		_, err := h.StartFiring(t.Context(), "check", oneOClock, true, StartOptions{})
 		must(t, err)
 		wait(time.Minute)
 		equal(t, "deploy without approval", h.firings("deploy"), nil)
@@ -112,7 +112,7 @@ func TestManualRoundWaitsForARenamedFirstJob(t *testing.T) {
 		at, firsts, err := h.Chains.NewRound("b")
 		must(h.t, err)
 		for _, first := range firsts {
-			_, err = h.Chains.StartRound(h.t.Context(), first.Name, at, 0)
+			_, err = h.Chains.StartRound(h.t.Context(), first.Name, at, StartOptions{})
 			must(h.t, err)
 		}
 		wait(time.Minute)
@@ -301,7 +301,7 @@ func TestRepeatedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 		h.begin(false, nil, jobs...)
 		wait(65 * time.Minute)
 		h.Apply(Plan{Jobs: []*jobspec.Job{dump, testJob(t, "ask", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("ask")), hold}})
-		_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, true, 0)
+		_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, true, StartOptions{})
 		must(h.t, err)
 		wait(time.Minute)
 	}, func(h *harness) {

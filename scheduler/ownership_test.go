@@ -42,7 +42,7 @@ func TestJobsOfCertainNodes(t *testing.T) {
 				wait(time.Hour + time.Minute)
 				equal(t, "starts", []int{len(h.runner.of("j")), len(h.runner.of("boot"))}, []int{c.starts, c.starts})
 				equal(t, "missed", h.history.missedOf("j"), c.missed)
-				_, err := h.Dispatcher.StartJob(t.Context(), "j", 0)
+				_, err := h.Dispatcher.StartJob(t.Context(), "j", StartOptions{})
 				if _, refused := errors.AsType[*NotStartedError](err); refused != (c.starts == 0) {
 					t.Errorf("by hand: %v", err)
 				}

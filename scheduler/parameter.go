@@ -15,20 +15,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// parametersKey is the context key of WithParameters.
-type parametersKey struct{}
-
-// WithParameters returns a context for StartJob, StartFiring and StartRound with values for parameters of the
-// job. These methods return a *jobspec.ParameterError if the values are not valid for the job.
-func WithParameters(ctx context.Context, values map[string]string) context.Context {
-	return context.WithValue(ctx, parametersKey{}, values)
-}
-
-func parametersIn(ctx context.Context) map[string]string {
-	values, _ := ctx.Value(parametersKey{}).(map[string]string)
-	return values
-}
-
 // prepareValues does the slow parts of a manual start. It recalls the records that the start needs, and
 // returns the secrets that its record must not contain. It releases mu temporarily.
 func (s *manualStarts) prepareValues(ctx context.Context, name string, q core.Request) (secrets []string) {
@@ -50,9 +36,9 @@ func (s *manualStarts) prepareValues(ctx context.Context, name string, q core.Re
 }
 
 // parametersFor returns the variables that a manual start sets. A repeat also gets the firing's own values.
-func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.Request) ([]jobspec.EnvVar, error) {
+func (s *manualStarts) parametersFor(e *trackedJob, q core.Request, given map[string]string) ([]jobspec.EnvVar, error) {
 	values := make(map[string]string)
-	maps.Copy(values, parametersIn(ctx))
+	maps.Copy(values, given)
 	var unknown []string
 	if q.Again {
 		earlier := s.plan.valuesToRepeat(e, timeOf(q.Firing))
@@ -169,6 +155,13 @@ func recordedParameters(parameters []jobspec.EnvVar, secrets []string) *history.
 		}
 	}
 	return values.Fitted()
+}
+
+// RecordsValues reports whether the record of a start would keep all of its values, because none is secret or too large.
+func RecordsValues(job *jobspec.Job, values map[string]string) bool {
+	parameters, err := parameterValues(job, values, true)
+	recorded := recordedParameters(parameters, (&activeRun{job: job}).secrets(nil))
+	return err == nil && (recorded == nil || len(recorded.Unknown) == 0)
 }
 
 // parameterValues checks the values of a start, and returns their variables in the order of the job's parameters.

@@ -23,7 +23,7 @@ func TestWaitingRepeatCountsAsRunningDuringAPause(t *testing.T) {
 		h.begin(false, nil, testJob(t, "a", everyHour), testJob(t, "b", everyHour, uses("db", 1)),
 			testJob(t, "s", everyHour, after("a", "b")), testJob(t, "holder", "5 * * * *", uses("db", 1)))
 		wait(time.Until(oneOClock.Add(6 * time.Minute)))
-		_, err := h.StartFiring(t.Context(), "a", oneOClock, true, 0, "b")
+		_, err := h.StartFiring(t.Context(), "a", oneOClock, true, StartOptions{}, "b")
 		require.NoError(t, err)
 		pause := h.pauseForAnHour("b")
 		wait(time.Minute)

@@ -132,7 +132,7 @@ func TestManualCheckDoesNotHaltAPollingJob(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.readyAt(2, 0)
 		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(time.Hour), func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
-		_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+		_, err := h.Dispatcher.StartJob(t.Context(), "await", StartOptions{})
 		require.NoError(t, err)
 		wait(90 * time.Minute)
 		assert.Equal(t, []string{"failure 1 not ready (exit code 1)", "success 1"}, h.history.of("await"), "runs")
@@ -149,7 +149,7 @@ func TestFiringOfAJobWithoutStepsIsUnfinishedUntilAnySuccess(t *testing.T) {
 				at, _ := h.Chains.Unfinished("await")
 				assert.Equal(t, ownLimit, at.Equal(oneOClock), "whether the failed firing is unfinished")
 
-				_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+				_, err := h.Dispatcher.StartJob(t.Context(), "await", StartOptions{})
 				require.NoError(t, err)
 				wait(time.Second)
 				at, _ = h.Chains.Unfinished("await")
@@ -163,7 +163,7 @@ func TestManualRunOfAPollMakesOneAttempt(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.readyAt(100, 0)
 		h.begin(false, nil, testJob(t, "await", "manual", pollsFor(time.Hour)))
-		_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+		_, err := h.Dispatcher.StartJob(t.Context(), "await", StartOptions{})
 		require.NoError(t, err)
 		wait(time.Hour)
 		assert.Equal(t, []string{"failure 1 not ready (exit code 1)"}, h.history.of("await"), "runs")
@@ -281,11 +281,11 @@ func TestPollsWithoutAMajorityAreNotCalledUnfinished(t *testing.T) {
 func TestUserEndsThePollingOfANodeThatIsCutOff(t *testing.T) {
 	for name, end := range map[string]func(*cluster) error{
 		"by repeating the firing": func(c *cluster) error {
-			_, err := c.b.StartFiring(c.t.Context(), "await", oneOClock, true, 0)
+			_, err := c.b.StartFiring(c.t.Context(), "await", oneOClock, true, StartOptions{})
 			return err
 		},
 		"with a manual run that succeeds": func(c *cluster) error {
-			_, err := c.b.Dispatcher.StartJob(c.t.Context(), "await", 0)
+			_, err := c.b.Dispatcher.StartJob(c.t.Context(), "await", StartOptions{})
 			return err
 		},
 	} {

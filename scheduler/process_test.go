@@ -319,7 +319,7 @@ func TestManualStartOfMissingProgram(t *testing.T) {
 	}})
 	for job, wants := range map[string]bool{"argv": true, "shell": true, "fails": false} {
 		// Longer than any process takes: the watch ends with the process.
-		id, err := a.Dispatcher.StartJob(t.Context(), job, time.Minute)
+		id, err := a.Dispatcher.StartJob(t.Context(), job, StartOptions{Watch: time.Minute})
 		if _, is := errors.AsType[*NotStartedError](err); is != wants || id == "" {
 			t.Errorf("%s: run %q: %v", job, id, err)
 		}

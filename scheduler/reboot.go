@@ -325,12 +325,12 @@ func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 
 // take counts a manual start of a pending @reboot job as the job's run for this boot, and tells the cluster.
 // It releases mu temporarily.
-func (r *reboots) take(ctx context.Context, name string) {
+func (r *reboots) take(ctx context.Context, name string, values map[string]string) {
 	if r.plan.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
 	e := r.plan.tracked(name)
-	if _, err := parameterValues(e.job, parametersIn(ctx), false); err != nil {
+	if _, err := parameterValues(e.job, values, false); err != nil {
 		return // the start will be refused
 	}
 	delete(r.pending, name)

@@ -74,7 +74,7 @@ func TestRegroupingClosesOpenRounds(t *testing.T) {
 		equal(t, "hours of dump without a record", unaccounted(h, "dump", 1), nil)
 		equal(t, "missed", h.history.missedOf("upload"), []string{"01:00:00 removed"})
 
-		_, err := h.StartFiring(t.Context(), "upload", oneOClock, true, 0) // as chain retry does
+		_, err := h.StartFiring(t.Context(), "upload", oneOClock, true, StartOptions{}) // as chain retry does
 		must(t, err)
 		equal(t, "upload", h.firings("upload"), []string{"01:00/1"})
 	})
@@ -187,7 +187,7 @@ func TestJobMovedIntoALongBacklogRepeatsNoFiring(t *testing.T) {
 				reload(hog, a, b, own, testJob(t, "moved", everyMinute, leader, after(change.after...)),
 					testJob(t, "new", everyMinute, leader, after("b")), testJob(t, "last", everyMinute, leader, after("b", "moved")))
 				wait(time.Second)
-				_, err := h.StartFiring(t.Context(), "moved", oneOClock.Add(-50*time.Minute), false, 0)
+				_, err := h.StartFiring(t.Context(), "moved", oneOClock.Add(-50*time.Minute), false, StartOptions{})
 				wantError(t, err, ErrRan)
 				wait(40 * time.Minute)
 				for _, job := range []string{"moved", "own", "new"} {
@@ -225,9 +225,9 @@ func TestBackfillOfJobsWithoutARecordInTheirRound(t *testing.T) {
 		h.begin(false, nil, slow, other, step)
 		wait(130 * time.Minute)
 		h.Apply(Plan{Jobs: []*jobspec.Job{slow, other, step, testJob(t, "new", everyHour, after("other"))}})
-		_, err := h.StartFiring(t.Context(), "slow", oneOClock, false, 0)
+		_, err := h.StartFiring(t.Context(), "slow", oneOClock, false, StartOptions{})
 		wantError(t, err, ErrRan)
-		_, err = h.StartFiring(t.Context(), "new", oneOClock, false, 0)
+		_, err = h.StartFiring(t.Context(), "new", oneOClock, false, StartOptions{})
 		must(t, err)
 	})
 }
@@ -238,7 +238,7 @@ func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
 		wait(70 * time.Minute) // the history no longer has the first runs
 		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", everyMinute), testJob(t, "a", everyMinute), testJob(t, "step", everyMinute, after("a", "j"))}})
 		wait(time.Second)
-		_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-55*time.Minute), false, 0)
+		_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-55*time.Minute), false, StartOptions{})
 		wantError(t, err, ErrRan)
 	})
 }
@@ -251,7 +251,7 @@ func TestNewPolicyAllowsNoSecondBackfill(t *testing.T) {
 			h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "j", everyHour)}})
 		}
 		wait(time.Hour)
-		_, err := c.b.StartFiring(t.Context(), "j", oneOClock, false, 0)
+		_, err := c.b.StartFiring(t.Context(), "j", oneOClock, false, StartOptions{})
 		wantError(t, err, ErrRan)
 		c.ran("j", "a 01:00/1", "a 02:00/1", "b 02:00/1", "c 02:00/1")
 	})
@@ -260,7 +260,7 @@ func TestNewPolicyAllowsNoSecondBackfill(t *testing.T) {
 func waitsForASlot(t *testing.T, h *harness, job string) {
 	t.Helper()
 	var waiting *WaitingError
-	if _, err := h.Dispatcher.StartJob(t.Context(), job, 0); !errors.As(err, &waiting) {
+	if _, err := h.Dispatcher.StartJob(t.Context(), job, StartOptions{}); !errors.As(err, &waiting) {
 		t.Fatalf("manual start of %s: %v", job, err)
 	}
 }
@@ -336,7 +336,7 @@ func TestOldFenceHidesNoMiss(t *testing.T) {
 		wait(160 * time.Second)
 		c.cut()
 		wait(5 * time.Second)
-		_, err := c.a.StartFiring(t.Context(), "j", oneOClock.Add(-59*time.Minute), false, 0)
+		_, err := c.a.StartFiring(t.Context(), "j", oneOClock.Add(-59*time.Minute), false, StartOptions{})
 		must(t, err)
 	})
 }

@@ -61,7 +61,7 @@ func TestJobThatIsDisabledWhileItCatchesUpCanBeBackfilled(t *testing.T) {
 		h.Apply(Plan{Jobs: []*jobspec.Job{j}})
 		wait(time.Minute)
 		equal(h.t, "hours without a record", unaccounted(h, "j", 1, 2, 3, 4), nil)
-		_, err := h.StartFiring(h.t.Context(), "j", oneOClock.Add(time.Hour), false, 0)
+		_, err := h.StartFiring(h.t.Context(), "j", oneOClock.Add(time.Hour), false, StartOptions{})
 		must(h.t, err)
 	})
 }

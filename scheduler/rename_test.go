@@ -58,7 +58,7 @@ func TestFailureOfAFormerNameHaltsTheJob(t *testing.T) {
 		wait(2 * time.Hour)
 		require.Len(t, h.history.of("web-warm"), 1, "only the failure from before the rename")
 
-		_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", oneOClock, true, 0)
+		_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", oneOClock, true, StartOptions{})
 		require.NoError(t, err)
 		wait(time.Hour)
 		assert.Len(t, h.history.of("web-warm"), 3, "the failure, the repair and the next firing")
@@ -76,7 +76,7 @@ func TestBackfillDoesNotRepeatTheRunsOfAFormerName(t *testing.T) {
 		require.Len(t, h.history.of("web-warm"), 1, "only the run from before the pause")
 
 		backfill := func(at time.Time) error {
-			_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", at, false, 0)
+			_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", at, false, StartOptions{})
 			wait(time.Second)
 			return err
 		}
@@ -95,7 +95,7 @@ func TestBackfillDoesNotRepeatARenamedStep(t *testing.T) {
 		wait(90 * time.Minute)
 		h.Dispatcher.Apply(Plan{Jobs: chain("send", renamedFrom("mail"))})
 		wait(time.Minute)
-		_, err := h.Dispatcher.StartFiring(t.Context(), "send", oneOClock, false, 0)
+		_, err := h.Dispatcher.StartFiring(t.Context(), "send", oneOClock, false, StartOptions{})
 		assert.ErrorIs(t, err, ErrRan)
 	})
 }

@@ -37,7 +37,7 @@ type RepairCondition struct {
 }
 
 // Repair is like StartFiring with again, but returns ErrRepairOutdated if it could repeat work that has succeeded.
-func (d *Dispatcher) Repair(ctx context.Context, name string, at time.Time, c RepairCondition, with ...string) (runID string, err error) {
+func (d *Dispatcher) Repair(ctx context.Context, name string, at time.Time, c RepairCondition, o StartOptions, with ...string) (runID string, err error) {
 	if d.now().Sub(c.PlannedAt) > repairPlanLife {
 		return "", ErrRepairOutdated
 	}
@@ -45,7 +45,7 @@ func (d *Dispatcher) Repair(ctx context.Context, name string, at time.Time, c Re
 	return d.manual.start(ctx, name, core.Request{
 		Action: core.Backfill, Firing: millis(at), Again: true, With: names.IDs(with),
 		IsRepair: true, KnownUpTo: millis(c.KnownUpTo), Done: names.IDs(c.Done), Trials: names.IDs(c.Trials),
-	}, 0)
+	}, o)
 }
 
 // Repeat says that a user has recently requested some firings of a span. At is the history.Run.RepeatedAt of the newest request.

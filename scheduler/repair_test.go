@@ -41,7 +41,7 @@ func (h *harness) round(job string, want ...StepState) {
 // repair starts a job for the round of one o'clock. The error must contain refusal, or be nil if that is "".
 func (h *harness) repair(job string, again bool, refusal string, with ...string) {
 	h.t.Helper()
-	_, err := h.StartFiring(h.t.Context(), job, oneOClock, again, 0, with...)
+	_, err := h.StartFiring(h.t.Context(), job, oneOClock, again, StartOptions{}, with...)
 	if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
 		h.t.Errorf("start of %s: %v, want %q", job, err, refusal)
 	}

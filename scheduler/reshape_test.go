@@ -99,7 +99,7 @@ func (r *reshaping) change(t *testing.T) {
 // backfill asks for a recent firing of a job, which may have run.
 func (r *reshaping) backfill() {
 	i, at := r.rand.IntN(len(r.order)), time.Now().Truncate(r.period).Add(-time.Duration(r.rand.IntN(5+60*r.rand.IntN(2)))*r.period)
-	_, err := r.StartFiring(r.t.Context(), r.order[i], at, false, 0)
+	_, err := r.StartFiring(r.t.Context(), r.order[i], at, false, StartOptions{})
 	r.t.Log(time.Now(), "BACKFILL", r.order[i], at, err)
 	for _, later := range r.order[i+1:] {
 		r.again[later+at.UTC().Format(time.RFC3339)] = true

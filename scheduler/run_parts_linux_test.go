@@ -122,7 +122,7 @@ func TestForbidIncludesTheCleanup(t *testing.T) {
 	must(t, a.StartJob(t.Context(), "j"))
 	a.wrote(t, "out", 1)
 	defer a.letGo(t)
-	_, err := a.Dispatcher.StartJob(t.Context(), "j", 0)
+	_, err := a.Dispatcher.StartJob(t.Context(), "j", StartOptions{})
 	require.ErrorContains(t, err, "still running", "a start during the cleanup")
 }
 

@@ -75,14 +75,14 @@ func (h *harness) startRoundWith(job string, set map[string]string) time.Time {
 	h.t.Helper()
 	at, _, err := h.Chains.NewRound(job)
 	require.NoError(h.t, err)
-	_, err = h.Chains.StartRound(WithParameters(h.t.Context(), set), job, at, 0)
+	_, err = h.Chains.StartRound(h.t.Context(), job, at, StartOptions{Parameters: set})
 	require.NoError(h.t, err)
 	wait(time.Second)
 	return at
 }
 
 func (h *harness) repeatWith(job string, at time.Time, set map[string]string) error {
-	_, err := h.Dispatcher.StartFiring(WithParameters(h.t.Context(), set), job, at, true, 0)
+	_, err := h.Dispatcher.StartFiring(h.t.Context(), job, at, true, StartOptions{Parameters: set})
 	wait(time.Second)
 	return err
 }
@@ -372,10 +372,10 @@ func TestRequiredParameter(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "resend", "manual", parameters(jobspec.Parameter{Name: "CUSTOMER", Required: true})))
 		for _, set := range []map[string]string{nil, {"CUSTOMER": ""}} {
-			_, err := h.Dispatcher.StartJob(WithParameters(t.Context(), set), "resend", 0)
+			_, err := h.Dispatcher.StartJob(t.Context(), "resend", StartOptions{Parameters: set})
 			assert.ErrorContains(t, err, "CUSTOMER is required", "a start with %v", set)
 		}
-		_, err := h.Dispatcher.StartJob(WithParameters(t.Context(), map[string]string{"CUSTOMER": "4711"}), "resend", 0)
+		_, err := h.Dispatcher.StartJob(t.Context(), "resend", StartOptions{Parameters: map[string]string{"CUSTOMER": "4711"}})
 		require.NoError(t, err)
 		assert.Equal(t, []string{"4711"}, h.saw("resend", "CUSTOMER"), "values of the job")
 	})
@@ -387,7 +387,7 @@ func TestDateIsThatOfTheRoundInTheJobsZone(t *testing.T) {
 		h.lasts("load", 2*time.Hour)
 		h.begin(false, nil, testJob(t, "load", "0 23 * * *", west), testJob(t, "announce", "0 23 * * *", west, after("load")))
 		wait(4 * time.Hour)
-		_, err := h.Dispatcher.StartJob(t.Context(), "announce", 0)
+		_, err := h.Dispatcher.StartJob(t.Context(), "announce", StartOptions{})
 		require.NoError(t, err)
 		assert.Equal(t, []string{"1999-12-31"}, h.saw("load", "YACRON2_DATE"), "date of the firing")
 		assert.Equal(t, []string{"1999-12-31", "2000-01-01"}, h.saw("announce", "YACRON2_DATE"), "dates of the step and of a manual run")
@@ -440,7 +440,8 @@ func TestPlainRunIsATrialOnlyIfItStandsInForAFiring(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.begin(false, nil, testJob(t, "refund", schedule, parameters(jobspec.Parameter{Name: "CUSTOMER", Default: "all"})))
 			for _, customer := range []string{"all", "4711"} {
-				require.NoError(t, h.StartJob(WithParameters(t.Context(), map[string]string{"CUSTOMER": customer}), "refund"))
+				_, err := h.Dispatcher.StartJob(t.Context(), "refund", StartOptions{Parameters: map[string]string{"CUSTOMER": customer}})
+				require.NoError(t, err)
 				wait(time.Second)
 			}
 			assert.Equal(t, []bool{false, want}, lists.Map(h.history.Runs("refund"), func(r history.Run) bool { return r.Trial }), "trials with %s", schedule)

@@ -32,6 +32,7 @@ func Run(r history.Run) api.Run {
 		Attempt:    r.Attempt,
 		Node:       r.Node,
 		By:         r.By,
+		Key:        r.Key,
 		Notes:      r.Notes,
 		Version:    r.Version,
 		Trial:      r.Trial,

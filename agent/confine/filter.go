@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -88,6 +89,14 @@ func (s *sender) ownOneShots(b *election.Ballot) error {
 // ownMatches keeps the results of a search that are from the worker's own runs.
 func (s *sender) ownMatches(found *[]peer.Found) error {
 	*found = slices.DeleteFunc(*found, func(f peer.Found) bool { return f.Node != s.name || s.isForeign(f.Job) })
+	return nil
+}
+
+// ownOrders removes the commands from a worker's orders, because an operator might run them on a voter.
+func (s *sender) ownOrders(orders *[]api.Order) error {
+	for i := range *orders {
+		(*orders)[i].Command = ""
+	}
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -76,6 +77,12 @@ func TestSearchOfAWorkerYieldsOnlyItsOwnRuns(t *testing.T) {
 	found := []peer.Found{own, {Job: "sitemap", Node: "web2"}, {Job: "backup", Node: "web1"}}
 	require.NoError(t, newVoter(t).sender("web1").ownMatches(&found))
 	assert.Equal(t, []peer.Found{own}, found, "accepted matches")
+}
+
+func TestOrdersOfAWorkerSuggestNoCommand(t *testing.T) {
+	orders := []api.Order{{ID: "1", Command: "yacron2 cluster remove db1"}}
+	require.NoError(t, newVoter(t).sender("web1").ownOrders(&orders))
+	assert.Equal(t, []api.Order{{ID: "1"}}, orders, "accepted orders")
 }
 
 // An alarm from the future would never expire.

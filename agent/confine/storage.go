@@ -60,7 +60,7 @@ func detailsOf(e history.Entry) (texts []*string) {
 		texts = append(texts, &e.Missed.Reason)
 	}
 	if e.Run != nil {
-		texts = append(texts, &e.Run.FailReason, &e.Run.By, &e.Run.FirstErrors, &e.Run.ErrorLine)
+		texts = append(texts, &e.Run.FailReason, &e.Run.By, &e.Run.Key, &e.Run.FirstErrors, &e.Run.ErrorLine)
 		for i := range e.Run.Notes {
 			texts = append(texts, &e.Run.Notes[i])
 		}

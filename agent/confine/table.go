@@ -95,6 +95,7 @@ var (
 		"pause":    refuse,
 		"activity": refuse,
 		"round":    refuse,
+		"orders":   refuse,
 		"loaded":   refuse,
 		"archive":  refuse,
 		"sample":   refuse,
@@ -180,6 +181,7 @@ var (
 		"pause":       allow,
 		"activity":    allow, // It is asked only about the pauses of its own jobs.
 		"round":       allow, // It is asked only if a user has named it.
+		"orders":      allowIf(typed((*sender).ownOrders)),
 		"load_failed": allow,
 		"sample":      allow,
 		"found":       allowIf(typed((*sender).ownMatches)),

@@ -165,7 +165,7 @@ func (r *rogue) answer() {
 
 // passing sends each kind of a section, also in capitals, and returns the paths of those that come back.
 func passing(s section, exchange func(message string) string) (paths []string) {
-	values := map[string]string{"changes": fmt.Sprintf(`{"origin":%q,"node":"web1"}`, web1ReplicaID), "found": "[]", "records": "[]"}
+	values := map[string]string{"changes": fmt.Sprintf(`{"origin":%q,"node":"web1"}`, web1ReplicaID), "found": "[]", "orders": "[]", "records": "[]"}
 	for kind, r := range s {
 		send := func(name, value string) string { return exchange(fmt.Sprintf("{%q:%s}", name, value)) }
 		for _, name := range []string{kind, strings.ToUpper(kind)} {
@@ -218,7 +218,7 @@ func TestRogueSendsEachReply(t *testing.T) {
 	want := strings.Fields(`answer answer.activity answer.apply answer.apply.already_invalid answer.apply.disabled
 		answer.apply.error answer.apply.errors answer.apply.fetching answer.apply.job_set_id answer.apply.pending answer.apply.version answer.apply.warnings
 		answer.archive answer.archive.cursor answer.archive.more answer.archive.offered answer.archive.records
-		answer.differences answer.found answer.load_failed answer.no_starts answer.output answer.pause answer.round answer.sample answer.start
+		answer.differences answer.found answer.load_failed answer.no_starts answer.orders answer.output answer.pause answer.round answer.sample answer.start
 		answer.tail answer.unsearched mergedPlanned mergedSilences output`)
 	if !slices.Equal(got, want) {
 		t.Errorf("these reach the agent: %q", got)

@@ -49,7 +49,7 @@ func (p *Problem) Quiet() bool {
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
 func (p *Problem) IsEvent() bool {
-	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved || p.Code == api.CodeFileEmptied
+	return slices.Contains([]string{api.CodeMemberRemoved, api.CodeJobRemoved, api.CodeFileEmptied, api.CodeOrderUnfinished}, p.Code)
 }
 
 // List is what one node knows about the problems of all nodes at one instant.

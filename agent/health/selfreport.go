@@ -197,7 +197,7 @@ func Repair(code, node string) string {
 		return "The jobs still run. To see all such settings, on " + node + ": yacron2 validate"
 	case CodeSignal:
 		return "Give the agent the capability CAP_KILL. To see how to end the run, on " + node + ": yacron2 status"
-	case CodeDisk, CodeCertificate, CodeUnconfirmed:
+	case CodeDisk, CodeCertificate, CodeUnconfirmed, api.CodeOrderUnfinished:
 		return "For the details, on " + node + ": yacron2 status"
 	}
 	return ""

@@ -74,7 +74,8 @@ var troubleTitles = map[string]titles{
 	codeSettings:          {"Node HOST has different cluster settings", "Node HOST has the same cluster settings again"},
 	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
 
-	api.CodeFileEmptied: {"A job file on HOST has become empty", "A job file on HOST has become empty"},
+	api.CodeFileEmptied:     {"A job file on HOST has become empty", "A job file on HOST has become empty"},
+	api.CodeOrderUnfinished: {"A repair or backfill on HOST is unfinished", "A repair or backfill on HOST is unfinished"},
 
 	api.CodeDatesEnd:        {"A file of excepted dates runs out on HOST", "A file of excepted dates no longer runs out on HOST"},
 	api.CodeTokenExpires:    {"A reusable token expires", "A reusable token no longer needs to be replaced"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -99,6 +100,29 @@ func EmptiedFile(node, file string, jobs int) Problem {
 	p.Repair = "If that was not intended, restore the file."
 	p.Grace = 0
 	return p
+}
+
+// UnfinishedOrder returns the message about an order that has left work.
+func UnfinishedOrder(o *api.Order) Problem {
+	cause := fmt.Sprintf("The %s by %s has ended with %d of them done", OrderText(o), o.By, o.Done)
+	if o.State == api.OrderGivenUp {
+		cause += ", because " + o.Reason
+	}
+	p := Trouble(api.CodeOrderUnfinished, o.Node, cause+".", o.ID)
+	p.Repair, p.Grace = "To finish the work: "+o.Command, 0
+	return p
+}
+
+// OrderText describes an order, as in "repair of 3 firings of export".
+func OrderText(o *api.Order) string {
+	kind, jobs := "backfill", strings.Join(o.Jobs, ", ")
+	if o.Kind == api.OrderRepair {
+		kind = "repair"
+	}
+	if len(o.Jobs) > 3 {
+		jobs = countText(o.JobCount, "job")
+	}
+	return fmt.Sprintf("%s of %s of %s", kind, countText(o.Total, "firing"), jobs)
 }
 
 // AfterFailedReload says what is in effect after a failed reload. See api.ConfigStatus.SettingsLoaded.

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 // actionLog logs and stores the requests that change something.
@@ -33,7 +33,15 @@ func (l actionLog) record(r *http.Request, a api.Action, err error) {
 
 // keep stores a request, unless err refuses it. After other errors, such as a client that has left, it may
 // have had its effect.
-func (l actionLog) keep(r *http.Request, a api.Action, err error) {
+func (l actionLog) keep(r *http.Request, a api.Action, err error) { l.add(byActor(r, a), err) }
+
+// keepFor is keep for an action that has no claimed name.
+func (l actionLog) keepFor(caller order.Author, a api.Action, err error) {
+	a.Who, a.Auth, a.Address, a.Via = caller.Actor.Who, caller.Actor.Auth, caller.Actor.Address, caller.Actor.Via
+	l.add(a, err)
+}
+
+func (l actionLog) add(a api.Action, err error) {
 	if refusal, ok := errors.AsType[*statusError](err); ok && refusal.status < http.StatusInternalServerError {
 		return
 	}
@@ -44,7 +52,7 @@ func (l actionLog) keep(r *http.Request, a api.Action, err error) {
 		a.Detail += "; "
 	}
 	a.Detail += errorText(err)
-	l.store.Add(byActor(r, a))
+	l.store.Add(a)
 }
 
 // logRequest logs an accepted request to start, cancel, pause or resume a job, or to reload the
@@ -102,18 +110,29 @@ func byActor(r *http.Request, a api.Action) api.Action {
 	return a
 }
 
-// actorContext is the context key of withActor.
-type actorContext struct{}
+// callerOf describes who has sent a request.
+func callerOf(r *http.Request) order.Author {
+	return order.Author{Actor: byActor(r, api.Action{}), Requester: requesterOf(r), Jobs: tokenOf(r).jobs}
+}
 
-// withActor returns a context that says who has sent a request, for Actor and scheduler.Requester.
+// callerContext is the context key of withActor.
+type callerContext struct{}
+
+// withActor returns a context that says who has asked for a reload.
 func withActor(ctx context.Context, r *http.Request) context.Context {
-	return context.WithValue(scheduler.WithRequester(ctx, requesterOf(r)), actorContext{}, byActor(r, api.Action{}))
+	return context.WithValue(ctx, callerContext{}, callerOf(r))
 }
 
 // Actor returns an action that says only who has asked for a reload. It is empty if that was no request.
 func Actor(ctx context.Context) api.Action {
-	a, _ := ctx.Value(actorContext{}).(api.Action)
-	return a
+	c, _ := ctx.Value(callerContext{}).(order.Author)
+	return c.Actor
+}
+
+// Requester is like Actor, but returns the words that the log uses.
+func Requester(ctx context.Context) string {
+	c, _ := ctx.Value(callerContext{}).(order.Author)
+	return c.Requester
 }
 
 // listActions serves a page of the actions on all nodes.

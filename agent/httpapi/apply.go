@@ -22,8 +22,11 @@ const (
 
 // bodyLimit returns how many bytes the body of a request may have.
 func bodyLimit(r *http.Request) int64 {
-	if r.URL.Path == pathApply {
+	switch r.URL.Path {
+	case pathApply:
 		return maxBundleBytes
+	case pathOrders:
+		return maxOrderBytes
 	}
 	return maxBodyBytes
 }

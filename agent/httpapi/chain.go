@@ -20,7 +20,7 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	round, err := h.roundOn(r.Context(), p.Get("on"), peer.RoundQuery{Job: jobName(r), At: at, Archived: archived, Only: tokenOf(r).jobs})
+	round, err := h.catalog.roundOn(r.Context(), h.peers, p.Get("on"), peer.RoundQuery{Job: jobName(r), At: at, Archived: archived, Only: tokenOf(r).jobs})
 	if err != nil {
 		return err
 	}
@@ -32,13 +32,13 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 }
 
 // roundOn returns a round as a node sees it. node may be "" for this node.
-func (h *jobRoutes) roundOn(ctx context.Context, node string, q peer.RoundQuery) (api.Chain, error) {
-	if node == "" || node == h.local.Name() {
-		return h.catalog.Round(ctx, q)
+func (c catalog) roundOn(ctx context.Context, peers *peer.Client, node string, q peer.RoundQuery) (api.Chain, error) {
+	if c.local.other(node) == "" {
+		return c.Round(ctx, q)
 	}
-	round, err := h.peers.Round(ctx, node, q)
+	round, err := peers.Round(ctx, node, q)
 	if err != nil {
-		return round, cmp.Or(h.local.checkConnected(node), unavailable(err.Error()))
+		return round, cmp.Or(c.local.checkConnected(node), unavailable(err.Error()))
 	}
 	return round, nil
 }

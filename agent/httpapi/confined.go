@@ -41,18 +41,21 @@ func (c catalog) admitConfined(rt route, r *http.Request) error {
 	case namesRun, jobName(r) == "":
 		return nil
 	}
-	return c.admitJob(r, jobName(r))
+	return c.admitOwnJob(tokenOf(r).jobs, jobName(r))
 }
 
-// admitJob refuses a request about a job or a DAG that this confined worker does not get, and says why.
-func (c catalog) admitJob(r *http.Request, name string) error {
+// admitOwnJob refuses a request about a job or a DAG that this node does not get because it is a confined worker, and says why.
+func (c catalog) admitOwnJob(token peer.JobPatterns, name string) error {
 	cfg := c.local.Config()
+	if !cfg.Confined {
+		return nil
+	}
 	for _, job := range cfg.Jobs {
 		isNamed := job.Name == name || job.DAG == name
-		if !isNamed || !tokenOf(r).sees(job.Name) {
+		if !isNamed || !token.Match(job.Name) {
 			continue
 		}
-		if status, ok := c.dispatcher.Job(job.Name); ok && cfg.Confined && c.local.Hides(status) {
+		if status, ok := c.dispatcher.Job(job.Name); ok && c.local.Hides(status) {
 			reason := cmp.Or(job.RefusesConfined(c.local.Name(), cfg.Cluster.Tags), "this node has left the cluster")
 			return codedConflict(api.CodeAskVoter, "job "+quoteName(name)+" does not run here ("+reason+"): ask a voter")
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -24,9 +25,26 @@ type controlRoutes struct {
 	sendTests  func(ctx context.Context, job *jobspec.Job, node string, withRoute bool) ([]api.ReportAnswer, error)
 }
 
-// dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
-func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api.Start, err error) {
-	job, ok := h.catalog.find(r, q.Job)
+func newControlRoutes(c Config) *controlRoutes {
+	local := localNode{c.Local()}
+	return &controlRoutes{
+		local: local, catalog: catalog{c.Inspector, local, c.Dispatcher, c.History}, dispatcher: c.Dispatcher, peers: c.Peers,
+		actions: actionLog{c.Logger, c.Actions}, sendTests: c.TestReports,
+	}
+}
+
+// dispatchFor is dispatch for the client of a request, and for the node in the parameter node.
+func (h *controlRoutes) dispatchFor(r *http.Request, q peer.RunRequest) (api.Start, error) {
+	var watch time.Duration
+	if wantsJSON(r) {
+		watch = peer.StartWatch
+	}
+	return h.dispatch(r.Context(), callerOf(r), r.URL.Query().Get("node"), q, watch)
+}
+
+// dispatch carries out a RunRequest on a node, or with "" on its default node. watch is as in scheduler.StartOptions.
+func (h *controlRoutes) dispatch(ctx context.Context, caller order.Author, node string, q peer.RunRequest, watch time.Duration) (answer api.Start, err error) {
+	job, ok := h.catalog.findOn(node, q.Job)
 	if !ok && q.Cancel { // A run can outlive its job.
 		job.Job = &jobspec.Job{Name: q.Job}
 		ok = slices.ContainsFunc(h.catalog.RemovedRuns(), func(run api.RemovedRun) bool { return run.Job == q.Job })
@@ -34,33 +52,31 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}
-	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, q), h.local.Name())
+	node = cmp.Or(node, h.defaultNode(job, q), h.local.Name())
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
-	q.By, q.Only = requesterOf(r), tokenOf(r).jobs
+	q.By, q.Only = caller.Requester, caller.Jobs
 	asked := time.Now()
-	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
+	limited, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	switch {
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(q.Job) + " now")
 	case node != h.local.Name():
-		answer, err = h.peers.Run(r.Context(), node, h.inWordsOf(node, job.Job, q)) // It has its own time limits.
+		answer, err = h.peers.Run(ctx, node, h.inWordsOf(node, job.Job, q)) // It has its own time limits.
 		if err != nil && !peer.IsRefusal(err) {
 			err = cmp.Or(h.local.checkConnected(node), unconfirmed(err.Error()))
 		}
 	case q.Cancel:
-		answer = q.Execute(ctx, h.dispatcher)
-	case wantsJSON(r):
-		answer, err = q.Start(ctx, h.dispatcher, peer.StartWatch)
+		answer = q.Execute(limited, h.dispatcher)
 	default:
-		answer, err = q.Start(ctx, h.dispatcher, 0)
+		answer, err = q.Start(limited, h.dispatcher, watch)
 	}
 	answer.Node, answer.Firing = node, api.At(q.Firing)
 	waitsForItsTurn := q.Repair != nil && answer.Code == api.StartForbidden // The client keeps asking.
 	if node != "" && !waitsForItsTurn {
-		h.actions.keep(r, runAction(q, asked, answer), jobError(q.Job, err))
+		h.actions.keepFor(caller, runAction(q, asked, answer), jobError(q.Job, err))
 	}
 	return answer, err
 }

@@ -11,7 +11,7 @@ import (
 func (h *controlRoutes) cancel(w response, r *http.Request) error {
 	name := jobName(r)
 	if r.URL.Query().Get("node") != "" {
-		answer, err := h.dispatch(r, peer.RunRequest{Job: name, Cancel: true})
+		answer, err := h.dispatchFor(r, peer.RunRequest{Job: name, Cancel: true})
 		return h.respondStart(w, r, answer, err)
 	}
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.Name()}
@@ -34,7 +34,7 @@ func (h *controlRoutes) giveUp(w response, r *http.Request) error {
 
 // cancelRun ends one run of a job.
 func (h *controlRoutes) cancelRun(w response, r *http.Request) error {
-	answer, err := h.dispatch(r, peer.RunRequest{Job: jobName(r), Cancel: true, RunID: r.PathValue("id")})
+	answer, err := h.dispatchFor(r, peer.RunRequest{Job: jobName(r), Cancel: true, RunID: r.PathValue("id")})
 	return h.respondStart(w, r, answer, err)
 }
 

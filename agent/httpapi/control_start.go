@@ -2,10 +2,13 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
@@ -19,7 +22,11 @@ func (h *controlRoutes) start(w response, r *http.Request) error {
 	if tokenOf(r).scope == scopeRun && h.mayFollowApproval(r) {
 		return bareError(http.StatusForbidden, "this token may not start a step that could skip an approval: start its chain instead")
 	}
-	return h.startAll(w, r, peer.RunRequest{Job: jobName(r)})
+	key := r.URL.Query().Get("key")
+	if err := checkKey("key", key); err != nil {
+		return err
+	}
+	return h.startAll(w, r, peer.RunRequest{Job: jobName(r), Key: key})
 }
 
 // mayFollowApproval reports whether the job of a request depends on an approval, directly or through other steps. Only its
@@ -63,24 +70,39 @@ func (h *controlRoutes) firingRequest(r *http.Request, again bool) (q peer.RunRe
 	if err != nil || at.IsZero() {
 		return q, badRequest("the firing must be a timestamp such as 2026-01-31T06:00:00Z")
 	}
-	with := r.URL.Query()["with"]
-	if job, _ := h.catalog.find(r, jobName(r)); job.Host != "" { // Only its host knows the chain.
-		with = nil
+	q = peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: r.URL.Query()["with"]}
+	q.With, err = h.startableTogether(r.Context(), r.URL.Query().Get("node"), q)
+	return q, err
+}
+
+// startableTogether checks q.With. It returns that list, or nil if each job needs its own start. The answer then lacks Together.
+func (h *controlRoutes) startableTogether(ctx context.Context, node string, q peer.RunRequest) ([]string, error) {
+	if job, _ := h.catalog.findOn(node, q.Job); len(q.With) == 0 || job.Host != "" { // Only its host knows the chain.
+		return nil, nil
 	}
-	if len(with) > 0 {
-		chain, _ := h.dispatcher.Chains.Round(jobName(r), at)
-		for _, name := range with {
-			if !again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
-				return q, badRequest("the parameter 'with' requires again=true, and may list only jobs of the same chain that are not approval steps")
-			}
-		}
-		// Only a start of its own can refuse a job whose values are unknown.
-		hasValues := slices.ContainsFunc(with, func(name string) bool { return h.dispatcher.Chains.HasSetValues(name, at) })
-		if hasValues || !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
-			with = nil // The answer lacks Together, so the client asks for each job by itself.
+	chain, _ := h.dispatcher.Chains.Round(q.Job, q.Firing)
+	for _, name := range q.With {
+		if !q.Again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
+			return nil, badRequest("the parameter 'with' requires again=true, and may list only jobs of the same chain that are not approval steps")
 		}
 	}
-	return peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with}, nil
+	// Only a start of its own can refuse a job whose values are unknown.
+	hasValues := slices.ContainsFunc(q.With, func(name string) bool { return h.dispatcher.Chains.HasSetValues(name, q.Firing) })
+	if hasValues || !h.ownersAcceptStarts(ctx, append(slices.Clip(q.With), q.Job)) {
+		return nil, nil
+	}
+	return q.With, nil
+}
+
+// checkKey checks a parameter or a field that identifies a request.
+func checkKey(name, key string) error {
+	isOther := func(r rune) bool {
+		return r > unicode.MaxASCII || r != '-' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	}
+	if len(key) > 64 || strings.ContainsFunc(key, isOther) {
+		return badRequest(name + " may have up to 64 letters, digits and hyphens")
+	}
+	return nil
 }
 
 // startAll carries out requests to start jobs. It answers with the result of the first one that failed, or
@@ -112,7 +134,7 @@ func (h *controlRoutes) startAll(w response, r *http.Request, starts ...peer.Run
 		}
 	}
 	answers, errs := make([]api.Start, len(starts)), make([]error, len(starts))
-	lists.Parallel(starts, func(i int, q peer.RunRequest) { answers[i], errs[i] = h.dispatch(r, q) })
+	lists.Parallel(starts, func(i int, q peer.RunRequest) { answers[i], errs[i] = h.dispatchFor(r, q) })
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
 	return h.respondStart(w, r, answers[max(0, failed)], cmp.Or(errs...))
 }

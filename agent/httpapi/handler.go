@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/apply"
-	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -28,7 +28,7 @@ type Config struct {
 	Ready       func() error // why the agent does not work; nil if it does
 	Contact     func() error // fails until the agent has reached its lease store once
 	Apply       *apply.Node
-	Auditor     *trail.Auditor
+	Orders      *order.Book
 	Drains      *drain.List
 	Leave       func(context.Context) (api.Departure, error) // see api.Client.Leave
 	Events      *Events

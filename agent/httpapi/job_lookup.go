@@ -20,8 +20,10 @@ type catalog struct {
 }
 
 // otherNode returns the parameter node, or "" if that does not name another node.
-func (n localNode) otherNode(r *http.Request) string {
-	node := r.URL.Query().Get("node")
+func (n localNode) otherNode(r *http.Request) string { return n.other(r.URL.Query().Get("node")) }
+
+// other returns node, or "" if that does not name another node.
+func (n localNode) other(node string) string {
 	if node == n.Name() || node == api.OwnerNode {
 		return ""
 	}
@@ -30,7 +32,12 @@ func (n localNode) otherNode(r *http.Request) string {
 
 // find returns the job of a name that belongs to the host in the parameter node, or else this node's.
 func (c catalog) find(r *http.Request, name string) (scheduler.JobStatus, bool) {
-	if node := c.local.otherNode(r); node != "" {
+	return c.findOn(r.URL.Query().Get("node"), name)
+}
+
+// findOn is find for a given node, which may be "".
+func (c catalog) findOn(node, name string) (scheduler.JobStatus, bool) {
+	if c.local.other(node) != "" {
 		if job, ok := c.OnHost(node, name); ok {
 			return job, true
 		}

@@ -1245,6 +1245,7 @@ paths:
         content: {application/json: {schema: {$ref: "#/components/schemas/StartRequest"}}}
       parameters:
         - {name: node, in: query, description: "The target node, or owner for the node where the job is scheduled to run. This node by default.", schema: {type: string}}
+        - {name: key, in: query, description: "A random text that the agent stores with the run, so that the client can find the run if the answer is lost.", schema: {type: string, pattern: '^[A-Za-z0-9-]{0,64}$'}}
       responses:
         "200":
           description: The request was valid.
@@ -1337,6 +1338,91 @@ paths:
         - {name: node, in: query, description: "The host in the plan, if it has one.", schema: {type: string}}
       responses:
         "200": {description: The request was valid., content: {application/json: {schema: {$ref: "#/components/schemas/Start"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /orders:
+    post:
+      operationId: createOrder
+      tags: [jobs]
+      summary: Let the agent repair or backfill a list of firings.
+      description: >
+        The agent continues without the client, and after a restart. Before each start, it checks that the token still covers
+        the job's whole chain. The body may have 32 MiB and 100,000 firings.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/OrderRequest"}}}
+      responses:
+        "200": {description: The order is stored., content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    get:
+      operationId: listOrders
+      tags: [jobs]
+      summary: List the orders that are in progress, or have ended in the last hour.
+      description: With scope=cluster, the agent asks all nodes, and waits up to a second for them.
+      parameters:
+        - {$ref: "#/components/parameters/Scope"}
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/Label"}
+      responses:
+        "200": {description: The orders without their results., content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /orders/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: The ID of the order., schema: {type: string}}
+      - {name: node, in: query, description: The node that has the order. This node by default., schema: {type: string}}
+      - {$ref: "#/components/parameters/RunsJob"}
+      - {$ref: "#/components/parameters/Label"}
+      - {name: after, in: query, description: The value of next in the previous answer. The earlier results are left out., schema: {type: integer, minimum: 0}}
+      - {name: wait_ms, in: query, description: "Delay the answer while the order is running, by up to 3,000 milliseconds.", schema: {type: integer, minimum: 0}}
+    get:
+      operationId: getOrder
+      tags: [jobs]
+      summary: Show the progress and the results of an order, for the selected jobs.
+      description: To follow an order, repeat the request until the state is not running and no further results come.
+      responses:
+        "200": {description: The order., content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /orders/{id}/stop:
+    parameters:
+      - {name: id, in: path, required: true, description: The ID of the order., schema: {type: string}}
+      - {name: node, in: query, description: The node that has the order. This node by default., schema: {type: string}}
+      - {$ref: "#/components/parameters/RunsJob"}
+      - {$ref: "#/components/parameters/Label"}
+      - {name: after, in: query, description: The value of next in the previous answer. The earlier results are left out., schema: {type: integer, minimum: 0}}
+      - {name: wait_ms, in: query, description: "Delay the answer while the order is running, by up to 3,000 milliseconds.", schema: {type: integer, minimum: 0}}
+    post:
+      operationId: stopOrder
+      tags: [jobs]
+      summary: End an order for the selected jobs.
+      description: >
+        The runs that have started continue. Once the state is not running, the order starts no further firing of these jobs,
+        even after a restart.
+      responses:
+        "200": {description: The order., content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2275,6 +2361,104 @@ components:
         count: {type: integer}
         node: {type: string, description: Of a job that each node runs by itself.}
         runs: {type: array, items: {type: string}, description: The IDs of the runs.}
+    OrderRequest:
+      type: object
+      required: [kind, work]
+      additionalProperties: false
+      properties:
+        id: {type: string, pattern: '^[A-Za-z0-9-]{0,64}$', description: A random ID lets the client find the order if the answer is lost.}
+        kind: {$ref: "#/components/schemas/OrderKind"}
+        work: {type: array, items: {$ref: "#/components/schemas/OrderWork"}}
+        lost: {type: boolean, description: As in the request for the plan. Only for a repair.}
+        paused: {type: boolean, description: As in the request for the plan. Only for a repair.}
+        dismissals:
+          type: array
+          description: Those of a plan with latest, with a note. Each is stored once the firing of its job is repaired.
+          items: {$ref: "#/components/schemas/Dismissal"}
+        again: {type: boolean, description: Run the firings even if they have run. Not for a repair.}
+    OrderKind:
+      type: string
+      enum: [repair, backfill, rounds]
+      description: >
+        A repair carries out a plan, for 16 jobs at a time. A backfill runs past firings one after the other. The kind rounds
+        does the same for all first jobs of a chain, and waits for each whole round.
+    OrderWork:
+      type: object
+      required: [job, firings]
+      additionalProperties: false
+      properties:
+        job: {type: string}
+        host: {type: string, description: "For a repair, as in the plan. Otherwise the node on which to start the job."}
+        steps: {type: array, items: {type: string}, description: As in the plan. Only for a repair.}
+        firings: {type: array, items: {$ref: "#/components/schemas/OrderFiring"}}
+        parameters: {type: object, additionalProperties: {type: string}, description: "Not for a repair. An order with a secret value is not continued after a restart."}
+    OrderFiring:
+      type: object
+      required: [firing]
+      additionalProperties: false
+      properties:
+        firing: {$ref: "#/components/schemas/Instant"}
+        run_ids: {type: array, items: {type: string}, description: "As in the plan. If any other run of the firing has failed, the order does not start it."}
+    OrderList:
+      type: object
+      required: [orders]
+      additionalProperties: false
+      properties:
+        orders: {type: array, items: {$ref: "#/components/schemas/Order"}}
+        not_asked: {type: array, items: {type: string}, description: The nodes that may have further orders.}
+    Order:
+      type: object
+      description: An order, as far as it concerns the selected jobs that the token may see.
+      required: [id, node, kind, by, state, created_at, jobs, job_count, total, ended, done]
+      additionalProperties: false
+      properties:
+        id: {type: string}
+        node: {type: string, description: The node that carries it out.}
+        kind: {$ref: "#/components/schemas/OrderKind"}
+        by: {type: string, description: "The author, in words."}
+        state: {type: string, enum: [running, finished, stopped, given-up], description: "A finished order can have failures. An order is given up if the agent does not continue it after a restart."}
+        created_at: {$ref: "#/components/schemas/Instant"}
+        ended_at: {$ref: "#/components/schemas/Instant"}
+        jobs: {type: array, items: {type: string}, description: The first 20 jobs.}
+        job_count: {type: integer, description: A job counts once for each host.}
+        total: {type: integer, description: The number of firings.}
+        ended: {type: integer, description: The firings that have a result.}
+        done: {type: integer, description: The firings that need nothing more.}
+        waiting: {type: array, items: {$ref: "#/components/schemas/OrderWait"}}
+        reason: {type: string, description: "Why it was given up, or who has stopped it."}
+        command: {type: string, description: The command that finishes the work which an ended order has left.}
+        reported: {type: boolean, description: "It has left work without its author having seen that, so onProblem reports it."}
+        results: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/OrderResult"}}
+        next: {type: integer, description: The value of the parameter after that continues the results.}
+    OrderWait:
+      type: object
+      description: Says why a job of an order has made no progress for a few seconds.
+      required: [job, firing, reason]
+      additionalProperties: false
+      properties:
+        job: {type: string}
+        host: {type: string}
+        firing: {$ref: "#/components/schemas/Instant"}
+        reason: {type: string}
+    OrderResult:
+      type: object
+      description: A token that is limited to some jobs gets reason, start and run only if the author's token had the same limit.
+      required: [job, firing, result]
+      additionalProperties: false
+      properties:
+        job: {type: string, description: "As in the request, even after a rename."}
+        host: {type: string}
+        firing: {$ref: "#/components/schemas/Instant"}
+        result:
+          type: string
+          description: >
+            The good results are repaired, not-needed (a later success has made it unnecessary), dismissed, succeeded and
+            has-run. The others are passed-over (the firing had run, and needs a repair), failed, left and not-tried. Later
+            versions may add values.
+        reason: {type: string}
+        start: {$ref: "#/components/schemas/Start"}
+        run: {$ref: "#/components/schemas/Run"}
+        is_dismissal: {type: boolean, description: "The result is that of a dismissal, and firing is its newest firing."}
     RepairPlan:
       type: object
       required: [work]
@@ -2820,6 +3004,7 @@ components:
         attempt: {type: integer, minimum: 1}
         node: {type: string}
         by: {type: string, description: Who asked for a manual start.}
+        key: {type: string, description: "The key of the start request, or the ID of the order that has started the run."}
         notes: {type: array, items: {type: string}}
         retry_at: {$ref: "#/components/schemas/Instant"}
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
@@ -3046,6 +3231,7 @@ components:
         trigger: {$ref: "#/components/schemas/Trigger"}
         attempt: {type: integer, minimum: 1}
         by: {type: string, description: Who asked for a manual start.}
+        key: {type: string, description: As in Run.}
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean, description: "The node cannot be reached, so that the run may have ended."}
         values: {$ref: "#/components/schemas/Values"}
@@ -3062,6 +3248,7 @@ components:
         trigger: {$ref: "#/components/schemas/Trigger"}
         attempt: {type: integer, minimum: 1}
         by: {type: string}
+        key: {type: string, description: As in Run.}
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean}
         values: {$ref: "#/components/schemas/Values"}

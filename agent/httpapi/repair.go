@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/inspect"
+	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/repair"
 	"github.com/yacron2/yacron2/api"
@@ -25,9 +25,6 @@ func (h *archiveRoutes) repairPlan(w response, r *http.Request) error {
 	q := inspect.RepairQuery{
 		Selection: p.selection("job"), Sees: tokenOf(r).sees, Period: p.firings(),
 		Node: p.Get("node"), Lost: p.bool("lost", false), Paused: p.bool("paused", false), Latest: p.bool("latest", false),
-		Audit: func(from, to time.Time, selects func(string) bool) (api.Audit, error) {
-			return h.auditor.Audit(r.Context(), trail.Request{From: from, To: to, Selects: selects})
-		},
 	}
 	if p.err != nil {
 		return p.err
@@ -80,7 +77,7 @@ func (h *controlRoutes) repair(w response, r *http.Request) error {
 		return err
 	}
 	q.Repair = &condition
-	answer, err := h.dispatch(r, q)
+	answer, err := h.dispatchFor(r, q)
 	return h.respondStart(w, r, answer, err)
 }
 
@@ -90,52 +87,56 @@ const maxDismissalNote = 500
 // dismiss records that nobody will repair some failures.
 func (h *controlRoutes) dismiss(w response, r *http.Request) error {
 	d, err := readBody[api.Dismissal](r.Body, "first, last, up_to, manual, paused and note")
-	now := time.Now()
-	switch {
-	case err != nil:
+	if err := cmp.Or(err, checkDismissal(&d)); err != nil {
 		return err
-	case !election.Printable(d.Note, maxDismissalNote) || d.Note == "":
+	}
+	d.Job, d.Host = jobName(r), r.URL.Query().Get("node")
+	stored, err := h.storeDismissal(r.Context(), callerOf(r), d)
+	if err != nil {
+		return jobError(d.Job, err)
+	}
+	h.actions.logRequest(r, d.Job)
+	return w.json(inspect.APIDismissal(d.Job, h.local.otherNode(r), stored))
+}
+
+func checkDismissal(d *api.Dismissal) error {
+	switch now := time.Now(); {
+	case !election.Printable(d.Note, maxDismissalNote):
 		return badRequest("a dismissal needs a note of at most 500 printable characters")
 	case d.UpTo.IsZero(), d.First.IsZero() != d.Last.IsZero(), d.Last.Before(d.First.Time):
 		return badRequest("first, last and up_to must be those of a dismissal from GET /repair")
 	case wallclock.InFuture(d.UpTo.Time, now), wallclock.InFuture(d.Last.Time, now):
 		return badRequest("failures in the future cannot be dismissed")
 	}
-	if job, ok := h.dispatcher.Job(jobName(r)); ok && h.local.Confined() && job.Job.ClusterPolicy != election.EveryNode {
-		return errAskVoter // The voters would ignore the dismissal.
-	}
-	stored := history.Dismissal{
-		First: d.First.Time, Last: d.Last.Time, UpTo: d.UpTo.Time, Manual: d.Manual, Paused: d.Paused, Note: d.Note,
-		By: cmp.Or(byActor(r, api.Action{}).Who, requesterOf(r)), At: now,
-	}
-	answer, err := h.storeDismissal(r, &stored)
-	switch {
-	case err != nil:
-		return jobError(jobName(r), err)
-	case answer.State == api.StartFailed:
-		return conflict(answer.Reason)
-	}
-	h.actions.logRequest(r, jobName(r))
-	return w.json(inspect.APIDismissal(jobName(r), h.local.otherNode(r), &stored))
+	return nil
 }
 
-// storeDismissal stores a dismissal on the node that the request names, or here if that node is away.
-func (h *controlRoutes) storeDismissal(r *http.Request, d *history.Dismissal) (api.Start, error) {
-	q := peer.RunRequest{Job: jobName(r), Dismiss: d}
-	job, exists := h.catalog.find(r, q.Job)
+// storeDismissal stores a dismissal on its host, or here if that node is away.
+func (h *controlRoutes) storeDismissal(ctx context.Context, caller order.Author, d api.Dismissal) (*history.Dismissal, error) {
+	job, exists := h.catalog.findOn(d.Host, d.Job)
 	if !exists {
-		return api.Start{}, scheduler.ErrUnknownJob
+		return nil, scheduler.ErrUnknownJob
 	}
-	answer := api.Start{State: api.StartStarted, Node: h.local.otherNode(r)}
-	isAway, err := h.catalog.DismissWhileAway(&job, answer.Node, *d, tokenOf(r).sees)
-	switch {
-	case !isAway:
-		return h.dispatch(r, q)
+	if h.local.Confined() && job.Job.ClusterPolicy != election.EveryNode {
+		return nil, errAskVoter // The voters would ignore the dismissal.
+	}
+	stored := &history.Dismissal{
+		First: d.First.Time, Last: d.Last.Time, UpTo: d.UpTo.Time, Manual: d.Manual, Paused: d.Paused, Note: d.Note,
+		By: cmp.Or(caller.Actor.Who, caller.Requester), At: time.Now(),
+	}
+	q, answer := peer.RunRequest{Job: d.Job, Dismiss: stored}, api.Start{State: api.StartStarted, Node: h.local.other(d.Host)}
+	switch isAway, err := h.catalog.DismissWhileAway(&job, answer.Node, *stored, caller.Jobs.Match); {
 	case errors.Is(err, inspect.ErrNotCovered):
-		return answer, bareError(http.StatusForbidden, err.Error())
+		return nil, bareError(http.StatusForbidden, err.Error())
+	case isAway:
+		h.actions.keepFor(caller, runAction(q, stored.At, answer), err)
+		return stored, err
 	}
-	h.actions.keep(r, runAction(q, d.At, answer), err)
-	return answer, err
+	answer, err := h.dispatch(ctx, caller, d.Host, q, 0)
+	if err == nil && answer.State == api.StartFailed {
+		err = conflict(answer.Reason)
+	}
+	return stored, err
 }
 
 // dismissalsOf returns api.Why.Dismissals. at is zero unless the request asks about one firing.

@@ -14,7 +14,8 @@ func routes(c Config) router {
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, peers: c.Peers, answers: answers}
-	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
+	control := newControlRoutes(c)
+	orders := &orderRoutes{&orderRequests{control}, c.Orders}
 	planned := &plannedRoutes{local: local, catalog: known, history: c.History, peers: c.Peers, actions: actions, now: c.Clock.Now, durable: c.Durable}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, planned: planned, actions: actions, events: c.Events}
 	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, planned: planned, actions: actions, now: c.Clock.Now, durable: c.Durable}
@@ -67,6 +68,10 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: wholeChain(d, control.startFiring)},
 		{method: http.MethodGet, pattern: "/repair", handler: records.repairPlan, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/repair", handler: alwaysJSON(wholeChain(d, control.repair))},
+		{method: http.MethodPost, pattern: pathOrders, handler: alwaysJSON(orders.create), limited: filters},
+		{method: http.MethodGet, pattern: pathOrders, handler: scoped(orders.list), limited: filters},
+		{method: http.MethodGet, pattern: "/orders/{id}", handler: orders.show, limited: filters},
+		{method: http.MethodPost, pattern: "/orders/{id}/stop", handler: alwaysJSON(orders.stop), limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/dismiss", handler: alwaysJSON(wholeChain(d, control.dismiss))},
 		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: known.notRemote(jobs.chain), limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: known.notRemote(wholeChain(d, control.startChain)), scope: scopeRun, limited: filters},

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
@@ -40,6 +41,7 @@ type Config struct {
 	Archive      *archive.Archive
 	Durable      bool // the agent has a dataDir
 	Actions      trail.Actions
+	Auditor      *trail.Auditor
 	Peers        *peer.Client
 	Cluster      Cluster
 	Members      *roster.Node
@@ -47,7 +49,8 @@ type Config struct {
 	OutputError  func() error             // see output.Store.Err
 	LogBlocked   func() bool
 	Undelivered  func() []report.Undelivered
-	WhyNoAlerts  func() string // see alarm.Watcher.WhyNoAlerts
+	WhyNoAlerts  func() string           // see alarm.Watcher.WhyNoAlerts
+	LeftOrders   func() []health.Problem // see order.Book.Problems
 }
 
 // Local returns the parts of the Config that describe this node.

@@ -30,16 +30,15 @@ type RepairQuery struct {
 	Period               func(*time.Location) history.Span
 	Node                 string
 	Lost, Paused, Latest bool
-	// Audit compares the firings of some jobs with the records. The end of the period is exclusive.
-	Audit func(from, to time.Time, selects func(job string) bool) (api.Audit, error)
 }
 
 // repairInquiry collects the input of one plan.
 type repairInquiry struct {
 	*snapshot
 	RepairQuery
-	coverage   archive.Coverage
-	isCaughtUp bool
+	coverage    archive.Coverage
+	isCaughtUp  bool
+	skipsHealth bool // see planFiring
 
 	chains []plannedChain
 }
@@ -52,35 +51,46 @@ type plannedChain struct {
 
 // RepairPlan returns what a repair would do.
 func (in *Inspector) RepairPlan(ctx context.Context, q RepairQuery) (api.RepairPlan, error) {
-	coverage, err := in.cfg.Archive.Coverage()
+	r, err := in.newRepairInquiry(ctx, q)
 	if err != nil {
 		return api.RepairPlan{}, err
 	}
-	r := &repairInquiry{snapshot: in.clusterSnapshot(ctx), RepairQuery: q, coverage: coverage}
 	r.Selection = q.Selection.PreferNames(r.isJob)
-	r.isCaughtUp = r.runs.alone || !coverage.CatchingUp && in.cfg.Dispatcher.HasCaughtUp()
-
-	// The states are read before the records, so that a run which ends meanwhile is in one of them.
 	r.addChainsOf(r.ownJobs())
 	for _, jobs := range lists.Group(r.jobsOfOtherHosts(), func(job scheduler.JobStatus) string { return job.Host }) {
 		r.addChainsOf(jobs)
 	}
+	plan, err := r.complete(ctx)
+	plan.Notes, plan.Latest = r.notesOnHosts(), q.Latest
+	return plan, err
+}
+
+func (in *Inspector) newRepairInquiry(ctx context.Context, q RepairQuery) (*repairInquiry, error) {
+	coverage, err := in.cfg.Archive.Coverage()
+	if err != nil {
+		return nil, err
+	}
+	r := &repairInquiry{snapshot: in.clusterSnapshot(ctx), RepairQuery: q, coverage: coverage}
+	r.isCaughtUp = r.runs.alone || !coverage.CatchingUp && in.cfg.Dispatcher.HasCaughtUp()
+	return r, nil
+}
+
+// complete adds the records to the chains, and returns the plan. The states of the chains were read before the records, so that
+// a run which ends meanwhile is in one of them.
+func (r *repairInquiry) complete(ctx context.Context) (api.RepairPlan, error) {
 	if err := r.addRecords(ctx); err != nil {
 		return api.RepairPlan{}, err
 	}
 	plan := r.plan()
-	if r.needsAudit(&plan) {
-		gaps, isChanged, err := r.addAudit()
-		if err != nil {
-			return plan, err
-		}
-		if isChanged {
-			plan = r.plan()
-		}
-		plan.Gaps = gaps
+	if !r.needsAudit(&plan) {
+		return plan, nil
 	}
-	plan.Notes, plan.Latest = r.notesOnHosts(), q.Latest
-	return plan, nil
+	gaps, isChanged, err := r.addAudit(ctx)
+	if isChanged {
+		plan = r.plan()
+	}
+	plan.Gaps = gaps
+	return plan, err
 }
 
 func (r *repairInquiry) plan() api.RepairPlan {
@@ -103,7 +113,7 @@ func (r *repairInquiry) isSelected(job *jobspec.Job) bool {
 	return r.Sees(job.Name) && r.Selection.Matches(job.Name, job.Labels)
 }
 
-// ownJobs returns the jobs of this node's selected chains. The command asks about each firing, so it reads no other states.
+// ownJobs returns the jobs of this node's selected chains. It reads no other states.
 func (r *repairInquiry) ownJobs() (jobs []scheduler.JobStatus) {
 	configured, chains := r.local.Config().Jobs, make(map[string]bool)
 	for _, job := range configured {
@@ -164,9 +174,12 @@ func (r *repairInquiry) addChain(members []*scheduler.JobStatus) {
 	case r.local.Confined():
 		refusal = "this node is a confined worker (ask a voter)"
 	}
-	verdicts := lists.Map(members, func(status *scheduler.JobStatus) health.Verdict {
-		return r.evaluateJob(new(r.briefJob(*status)), status)
-	})
+	var verdicts []health.Verdict
+	if !r.skipsHealth {
+		verdicts = lists.Map(members, func(status *scheduler.JobStatus) health.Verdict {
+			return r.evaluateJob(new(r.briefJob(*status)), status)
+		})
+	}
 	undone := lists.Map(verdicts, health.Verdict.Undone)
 	for _, host := range hosts {
 		src := chainSource{members, host}
@@ -174,7 +187,8 @@ func (r *repairInquiry) addChain(members []*scheduler.JobStatus) {
 		if period.First.IsZero() {
 			continue // The host has no problem with this chain.
 		}
-		c := r.newRepairChain(src, verdicts)
+		c := r.newRepairChain(src)
+		r.addHealth(c, src, verdicts)
 		c.Period, c.Refusal = period, refusal
 		c.IsService = r.Period == nil && verdicts[0].Results().IsService
 		r.chains = append(r.chains, plannedChain{c, src})
@@ -219,7 +233,7 @@ func (r *repairInquiry) runnerOf(host string, job *jobspec.Job) string {
 }
 
 // newRepairChain returns a chain with its present state, but without records.
-func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdict) *repair.Chain {
+func (r *repairInquiry) newRepairChain(src chainSource) *repair.Chain {
 	c := &repair.Chain{
 		Chain: r.newChain(src, &r.coverage), Host: src.host, KnownUpTo: r.now.Add(-scheduler.RecordsSettle), Outdated: r.whyOutdated(src.host),
 		Paused: make(map[string]bool), Obstacles: make(map[string]string), IsAway: r.isAway(src.host),
@@ -230,6 +244,20 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 	for i, status := range src.members {
 		j := c.Jobs[i]
 		c.Paused[j.Name], c.Obstacles[j.Name] = r.isPausedOn(src, status), r.obstacle(src, status.Job)
+		if r.Sees(j.Name) {
+			c.Name = cmp.Or(c.Name, j.Name)
+		} else {
+			c.Hidden = true
+		}
+		c.IsNamed = c.IsNamed || slices.Contains(r.Selection.Patterns, j.Name)
+	}
+	return c
+}
+
+// addHealth adds what only the health of the jobs knows. verdicts is empty, or has an element for each job.
+func (r *repairInquiry) addHealth(c *repair.Chain, src chainSource, verdicts []health.Verdict) {
+	for i := range verdicts {
+		j := c.Jobs[i]
 		if due := verdicts[i].FirstFiringOf(api.CodeUnaccounted, src.host); !due.IsZero() {
 			j.Unaccounted = []history.Span{{First: due, Last: due}}
 		}
@@ -239,14 +267,7 @@ func (r *repairInquiry) newRepairChain(src chainSource, verdicts []health.Verdic
 		for _, notice := range verdicts[i].Notices(src.host) {
 			c.Notices = append(c.Notices, repair.Notice{Job: j, At: notice.At, Reason: notice.Reason})
 		}
-		if r.Sees(j.Name) {
-			c.Name = cmp.Or(c.Name, j.Name)
-		} else {
-			c.Hidden = true
-		}
-		c.IsNamed = c.IsNamed || slices.Contains(r.Selection.Patterns, j.Name)
 	}
-	return c
 }
 
 // whyOutdated returns repair.Chain.Outdated.

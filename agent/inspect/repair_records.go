@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
@@ -106,7 +107,7 @@ func (r *repairInquiry) period() history.Span {
 	return all
 }
 
-// needsAudit reports whether firings without a record could change a plan. The command asks for the plan of a single firing
+// needsAudit reports whether firings without a record could change a plan. An order asks for the plan of a single firing
 // before and after each start, so that case avoids the audit if the records already decide it.
 func (r *repairInquiry) needsAudit(plan *api.RepairPlan) bool {
 	if r.Period == nil || len(r.chains) == 0 || r.local.Confined() {
@@ -128,7 +129,7 @@ func (r *repairInquiry) needsAudit(plan *api.RepairPlan) bool {
 
 // addAudit adds the firings without a record to the jobs, and reports whether there are any. It also returns the periods in
 // which the audit cannot even tell which firings lack a record.
-func (r *repairInquiry) addAudit() (gaps []api.AuditPeriod, isChanged bool, err error) {
+func (r *repairInquiry) addAudit(ctx context.Context) (gaps []api.AuditPeriod, isChanged bool, err error) {
 	jobs := make(map[string]map[string]*ledger.Job) // by name and host
 	for _, c := range r.chains {
 		for _, j := range c.Jobs {
@@ -145,7 +146,9 @@ func (r *repairInquiry) addAudit() (gaps []api.AuditPeriod, isChanged bool, err 
 		return cmp.Or(jobs[name][node], jobs[name][cmp.Or(node, r.runs.Node)])
 	}
 	period := r.period()
-	result, err := r.Audit(period.First, period.Last.Add(time.Second), func(job string) bool { return jobs[job] != nil })
+	result, err := r.cfg.Auditor.Audit(ctx, trail.Request{
+		From: period.First, To: period.Last.Add(time.Second), Selects: func(job string) bool { return jobs[job] != nil },
+	})
 	for _, p := range result.NotJudged {
 		if p.Reason != api.AuditBeforeStart {
 			gaps = append(gaps, p)

@@ -130,6 +130,7 @@ func (c Runs) APIRunning(r history.Run) api.RunningRun {
 		ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
 		Unreachable: !c.Reachable(r.Node) || c.heartbeatLost(r),
 		Values:      apirecord.Values(&r),
+		Key:         r.Key,
 	}
 }
 

@@ -165,6 +165,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 	list.Add(ambiguousSettings(in.local.Config(), node.Name)...)
 	list.Add(in.endingDateFiles(true)...)
 	list.Add(in.emptiedFiles()...)
+	list.Add(in.cfg.LeftOrders()...)
 	list.Add(health.KeptFiles(node.Name, in.cfg.Files.Kept())...)
 	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
 	return list.Problems

@@ -23,6 +23,7 @@ type request struct {
 	Pause    *nodePause       `json:"pause,omitempty"`    // pause or resume a job on that node alone
 	Activity *history.Pause   `json:"activity,omitempty"` // are the jobs of this pause idle?
 	Round    *RoundQuery      `json:"round,omitempty"`    // what is the state of a round on that node?
+	Orders   *OrderQuery      `json:"orders,omitempty"`   // show or stop the repairs and backfills of that node
 	Loaded   bool             `json:"loaded,omitempty"`   // has its last reload failed?
 	Apply    *apply.Request   `json:"apply,omitempty"`    // a step of yacron2 apply
 	Archive  *archive.Request `json:"archive,omitempty"`  // which older records does the node have?
@@ -42,6 +43,7 @@ type reply struct {
 	Pause       *pauseResult           `json:"pause,omitempty"`
 	Activity    *activityResult        `json:"activity,omitempty"`
 	Round       *api.Chain             `json:"round,omitempty"`
+	Orders      []api.Order            `json:"orders,omitempty"`
 	LoadFailed  bool                   `json:"load_failed,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 	Archive     archive.Reply          `json:"archive,omitzero"`

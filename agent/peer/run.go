@@ -25,7 +25,8 @@ var ErrPartOfChain = errors.New("this token may not start all jobs of the chain"
 // RunRequest is a request to a node to start a job manually or cancel its runs.
 type RunRequest struct {
 	Job        string            `json:"job"`
-	By         string            `json:"by"` // who asks, as in the history
+	By         string            `json:"by"`            // who asks, as in the history
+	Key        string            `json:"key,omitempty"` // see history.Run.Key
 	Cancel     bool              `json:"cancel,omitempty"`
 	RunID      string            `json:"run_id,omitempty"` // limits Cancel to one run
 	Parameters map[string]string `json:"parameters,omitempty"`
@@ -135,7 +136,7 @@ func (q RunRequest) cancel(ctx context.Context, d *scheduler.Dispatcher) api.Sta
 
 // Start starts the job on this node, and waits for up to watch to see whether that fails.
 func (q RunRequest) Start(ctx context.Context, d *scheduler.Dispatcher, watch time.Duration) (api.Start, error) {
-	ctx = scheduler.WithParameters(scheduler.WithRequester(ctx, q.By), q.Parameters)
+	options := scheduler.StartOptions{By: q.By, Key: q.Key, Parameters: q.Parameters, Watch: watch}
 	together := func(answer api.Start, err error) (api.Start, error) {
 		answer.Together = len(q.With) > 0 && (answer.RunID != "" || answer.State == api.StartWaiting)
 		return answer, err
@@ -144,13 +145,14 @@ func (q RunRequest) Start(ctx context.Context, d *scheduler.Dispatcher, watch ti
 	case q.Dismiss != nil:
 		return StartResult("", d.Dismiss(q.Job, *q.Dismiss))
 	case q.NewRound:
-		return StartResult(d.Chains.StartRound(ctx, q.Job, q.Firing, watch))
+		return StartResult(d.Chains.StartRound(ctx, q.Job, q.Firing, options))
 	case q.Repair != nil:
-		return together(StartResult(d.Repair(ctx, q.Job, q.Firing, *q.Repair, q.With...)))
+		options.Watch = 0 // The repair reads the result in the record.
+		return together(StartResult(d.Repair(ctx, q.Job, q.Firing, *q.Repair, options, q.With...)))
 	case !q.Firing.IsZero():
-		return together(StartResult(d.StartFiring(ctx, q.Job, q.Firing, q.Again, watch, q.With...)))
+		return together(StartResult(d.StartFiring(ctx, q.Job, q.Firing, q.Again, options, q.With...)))
 	}
-	return StartResult(d.StartJob(ctx, q.Job, watch))
+	return StartResult(d.StartJob(ctx, q.Job, options))
 }
 
 // StartResult converts the result of a start. It returns an error if the start could not be attempted.

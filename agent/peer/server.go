@@ -27,6 +27,8 @@ type Server struct {
 	Drained func(ctx context.Context, node string, since time.Time) error
 	// Round is inspect.Inspector.Round.
 	Round func(context.Context, RoundQuery) (api.Chain, error)
+	// Orders is order.Book.Answer.
+	Orders func(context.Context, OrderQuery) []api.Order
 	// Sample is notifier.Sender.Sample.
 	Sample func(context.Context, *jobspec.Job, report.Hook) []api.ReportAnswer
 
@@ -75,6 +77,8 @@ func (s *Server) dispatch(from string, q request) (reply, error) {
 		return reply{Activity: s.activity(*q.Activity)}, nil
 	case q.Round != nil:
 		return s.round(*q.Round)
+	case q.Orders != nil:
+		return s.orders(*q.Orders)
 	case q.Sample != nil:
 		return reply{Sample: s.sample(*q.Sample)}, nil
 	case !q.Drained.IsZero():

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"maps"
 	"time"
 )
@@ -28,6 +29,9 @@ func (v *LocalKV) set(name string, value []byte) {
 	v.byName[name] = value
 	v.writer.put(key{bucketValues, name}, value)
 }
+
+// AwaitWritten waits until all earlier changes would survive a power failure.
+func (v *LocalKV) AwaitWritten(ctx context.Context) error { return v.flush(ctx) }
 
 // Get returns what Set has stored under a name, or nil. It must not be changed.
 func (v *LocalKV) Get(name string) []byte {

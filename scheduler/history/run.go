@@ -47,6 +47,8 @@ type Run struct {
 	Notes      []string  `json:"notes,omitempty"`
 	Version    int64     `json:"version,omitempty"` // the applied version that defined the job; 0 for the host's own files
 
+	// Key is the random text that the requester of a manual start has chosen, so that it can find the run after a lost answer.
+	Key string `json:"key,omitempty"`
 	// Values is nil if the run has none. Read it with RecordedValues.
 	Values *RunValues `json:"values,omitempty"`
 	// PollUntil is the deadline of the polling. It is set only if the job is polled again unless this run has a result.

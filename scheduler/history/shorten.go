@@ -24,6 +24,7 @@ func (e Entry) shortened(limit int) Entry {
 		r := *e.Run
 		r.FailReason = shorten(r.FailReason, limit)
 		r.By = shorten(r.By, limit)
+		r.Key = shorten(r.Key, limit)
 		r.FirstErrors = shorten(r.FirstErrors, limit)
 		r.ErrorLine = shorten(r.ErrorLine, limit)
 		r.Notes = shortenNotes(r.Notes, limit)
@@ -109,7 +110,7 @@ func runeSize(r rune) int {
 func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
-		n += 320 + textSize(r.Job, r.RenamedFrom, r.FailReason, r.By, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
+		n += 320 + textSize(r.Job, r.RenamedFrom, r.FailReason, r.By, r.Key, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		if r.Values != nil {
 			n += 130 + r.Values.Size()
 		}

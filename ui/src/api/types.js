@@ -180,6 +180,82 @@
  */
 
 /**
+ * @typedef {object} OrderRequest
+ * @property {string} [id]
+ * @property {OrderKind} kind
+ * @property {Array<OrderWork>} work
+ * @property {boolean} [lost]
+ * @property {boolean} [paused]
+ * @property {Array<Dismissal>} [dismissals]
+ * @property {boolean} [again]
+ */
+
+/** @typedef {"repair"|"backfill"|"rounds"} OrderKind */
+
+/**
+ * @typedef {object} OrderWork
+ * @property {string} job
+ * @property {string} [host]
+ * @property {Array<string>} [steps]
+ * @property {Array<OrderFiring>} firings
+ * @property {Record<string, string>} [parameters]
+ */
+
+/**
+ * @typedef {object} OrderFiring
+ * @property {Instant} firing
+ * @property {Array<string>} [run_ids]
+ */
+
+/**
+ * @typedef {object} OrderList
+ * @property {Array<Order>} orders
+ * @property {Array<string>} [not_asked]
+ */
+
+/**
+ * @typedef {object} Order
+ * @property {string} id
+ * @property {string} node
+ * @property {OrderKind} kind
+ * @property {string} by
+ * @property {"running"|"finished"|"stopped"|"given-up"} state
+ * @property {Instant} created_at
+ * @property {Instant} [ended_at]
+ * @property {Array<string>} jobs
+ * @property {number} job_count
+ * @property {number} total
+ * @property {number} ended
+ * @property {number} done
+ * @property {Array<OrderWait>} [waiting]
+ * @property {string} [reason]
+ * @property {string} [command]
+ * @property {boolean} [reported]
+ * @property {Array<OrderResult>} [results]
+ * @property {number} [next]
+ */
+
+/**
+ * @typedef {object} OrderWait
+ * @property {string} job
+ * @property {string} [host]
+ * @property {Instant} firing
+ * @property {string} reason
+ */
+
+/**
+ * @typedef {object} OrderResult
+ * @property {string} job
+ * @property {string} [host]
+ * @property {Instant} firing
+ * @property {string} result
+ * @property {string} [reason]
+ * @property {Start} [start]
+ * @property {Run} [run]
+ * @property {boolean} [is_dismissal]
+ */
+
+/**
  * @typedef {object} RepairPlan
  * @property {Array<RepairWork>} work
  * @property {Array<Dismissal>} [dismissals]
@@ -571,6 +647,7 @@
  * @property {number} [attempt]
  * @property {string} [node]
  * @property {string} [by]
+ * @property {string} [key]
  * @property {Array<string>} [notes]
  * @property {Instant} [retry_at]
  * @property {number} [version]
@@ -719,6 +796,7 @@
  * @property {Trigger} trigger
  * @property {number} attempt
  * @property {string} [by]
+ * @property {string} [key]
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
  * @property {Values} [values]
@@ -733,6 +811,7 @@
  * @property {Trigger} trigger
  * @property {number} attempt
  * @property {string} [by]
+ * @property {string} [key]
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
  * @property {Values} [values]

@@ -1,0 +1,255 @@
+package order
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+const (
+	// repairedAtOnce is how many queues of a repair run side by side. Those of a backfill run in turn.
+	repairedAtOnce = 16
+	// patience is how long the agent may be unable to start a firing, or to tell what has become of it.
+	patience = 3 * time.Minute
+	// quietWait is how long a firing waits before the order shows why.
+	quietWait = 3 * time.Second
+)
+
+// resume is carryOut for the order of a previous agent. It first lets the node rejoin its cluster, because a backfill does not
+// repeat a start that was refused.
+func (b *Book) resume(o *order) {
+	for began := time.Now(); !b.cfg.Records.IsUpToDate() && time.Since(began) < patience; {
+		if timing.Sleep(b.life, time.Second/4) != nil {
+			return
+		}
+	}
+	b.carryOut(o)
+}
+
+// carryOut works through the queues of an order, until they have ended or the agent stops.
+func (b *Book) carryOut(o *order) {
+	turns := make(chan struct{}, 1)
+	if o.Kind == api.OrderRepair {
+		turns = make(chan struct{}, repairedAtOnce)
+	}
+	var workers sync.WaitGroup
+	for _, q := range o.queues {
+		turns <- struct{}{}
+		workers.Go(func() {
+			w := worker{Book: b, order: o, queue: q}
+			w.run()
+			<-turns
+		})
+	}
+	workers.Wait()
+}
+
+// worker carries out the tasks of one queue.
+type worker struct {
+	*Book
+	order *order
+	queue *queue
+	turn  backfillTurn
+}
+
+func (w *worker) run() {
+	ctx, interrupt := context.WithCancel(w.life)
+	defer interrupt()
+	q := w.queue
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	q.interrupt, q.idle = interrupt, make(chan struct{})
+	defer func() { q.interrupt = nil; close(q.idle) }()
+
+	for q.isOpen() && ctx.Err() == nil {
+		t := &q.tasks[q.next]
+		w.mu.Unlock()
+		out := w.carryOutTask(ctx, t)
+		w.mu.Lock()
+		if out.isInterruption && q.stoppedBy == "" {
+			return // The next agent looks at this task again.
+		}
+		results := []api.OrderResult{q.label(out.OrderResult, q.next)}
+		if out.endsQueue || q.stoppedBy != "" {
+			results = append(results, q.untried(q.next+1)...)
+		}
+		w.record(w.order, batch{Queue: q.index, Results: results, StoppedBy: q.stoppedBy})
+	}
+}
+
+// outcome is the result of a task. The zero value means that the task has no result yet.
+type outcome struct {
+	api.OrderResult
+	endsQueue      bool // The later tasks of the queue must not run.
+	isInterruption bool
+}
+
+// goOn returns an outcome after which the queue continues.
+func goOn(result, reason string) outcome {
+	return outcome{OrderResult: api.OrderResult{Result: result, Reason: reason}}
+}
+
+// halt returns an outcome that ends the queue.
+func halt(result, reason string) outcome {
+	return outcome{OrderResult: api.OrderResult{Result: result, Reason: reason}, endsQueue: true}
+}
+
+// attempt holds what all kinds of tasks need while they are in progress.
+type attempt struct {
+	*worker
+	*task
+	job        scheduler.JobStatus // as it is now
+	hasStarted bool
+
+	deadline     time.Time // when the task is given up, unless it makes progress
+	obstacle     string    // why it is waiting
+	waitingSince time.Time
+	pause        time.Duration // before the next call of advance
+}
+
+// carryOutTask calls the advance function of a task until that has an outcome. Before each call, it looks the job up again and
+// checks the author's rights, so that it follows reloads.
+func (w *worker) carryOutTask(ctx context.Context, t *task) outcome {
+	a := &attempt{worker: w, task: t, deadline: time.Now().Add(patience)}
+	advance := a.advancer()
+	for {
+		out := a.findJob()
+		if out.Result == "" {
+			out = advance(ctx)
+		}
+		switch {
+		case out.Result != "":
+			return out
+		case ctx.Err() == nil && time.Now().After(a.deadline):
+			return halt(api.ResultLeft, a.obstacle)
+		}
+		a.showObstacle()
+		if timing.Sleep(ctx, a.pause) != nil || ctx.Err() != nil {
+			return a.interruption()
+		}
+		a.pause = min(max(2*a.pause, 5*time.Millisecond), time.Second)
+	}
+}
+
+// advancer returns the function that does the next step of the task. That function returns the zero outcome to be called again.
+func (a *attempt) advancer() func(context.Context) outcome {
+	switch {
+	case a.dismissal != nil:
+		return a.dismiss
+	case a.order.Kind == api.OrderRepair:
+		return (&repair{attempt: a}).advance
+	case a.order.Kind == api.OrderRounds:
+		return (&round{attempt: a}).advance
+	}
+	return (&backfill{attempt: a}).advance
+}
+
+// findJob sets job. It returns an outcome if the job is gone, or if the author may no longer start it.
+func (a *attempt) findJob() outcome {
+	name := a.queue.job
+	if a.work != nil && len(a.work.Steps) > 0 { // An edit may have moved the failed step to a different chain.
+		name = a.work.Steps[0]
+	}
+	job, exists := a.present(name)
+	if !exists {
+		return halt(api.ResultLeft, "the job "+name+" no longer exists")
+	}
+	if err := a.cfg.Requests.Permit(&a.order.Author, &job); err != nil {
+		return halt(api.ResultLeft, err.Error())
+	}
+	a.job = job
+	return outcome{}
+}
+
+// present returns the job that had a name when the order was made.
+func (a *attempt) present(name string) (scheduler.JobStatus, bool) {
+	return a.cfg.Records.JobAsOf(name, a.queue.host, a.order.CreatedAt)
+}
+
+func (a *attempt) interruption() outcome {
+	out := halt(api.ResultLeft, "interrupted")
+	if out.isInterruption = true; a.hasStarted {
+		out.Reason += "; the run continues"
+	}
+	return out
+}
+
+// progress notes that the task is advancing, even if that takes long. It returns the zero outcome.
+func (a *attempt) progress() outcome {
+	a.deadline, a.obstacle, a.waitingSince = time.Now().Add(patience), "", time.Time{}
+	return outcome{}
+}
+
+// wait notes why the task cannot advance. It returns the zero outcome.
+func (a *attempt) wait(obstacle string) outcome {
+	a.obstacle, a.waitingSince = obstacle, cmp.Or(a.waitingSince, time.Now())
+	return outcome{}
+}
+
+// waitUnlessRefused returns the outcome for the error of a request.
+func (a *attempt) waitUnlessRefused(err error) outcome {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return halt(api.ResultLeft, refusal.Reason)
+	}
+	return a.wait(err.Error())
+}
+
+// showObstacle updates what the order shows about its queue.
+func (a *attempt) showObstacle() {
+	var wait api.OrderWait
+	if a.obstacle != "" && time.Since(a.waitingSince) > quietWait {
+		wait = api.OrderWait{Job: a.queue.job, Host: a.queue.host, Firing: a.Firing, Reason: a.obstacle}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.queue.wait = wait
+}
+
+// start requests a start for the firing. An interruption does not abandon the request, because the job may have started.
+func (a *attempt) start(ctx context.Context, q peer.RunRequest) (api.Start, error) {
+	if err := ctx.Err(); err != nil {
+		return api.Start{}, err
+	}
+	q.Firing, q.Key = a.Firing.Time, a.order.ID
+	start, err := a.cfg.Requests.Start(context.WithoutCancel(ctx), &a.order.Author, a.queue.host, q)
+	if err == nil && start.Code == api.StartUnconfirmed {
+		err = &Unconfirmed{start.Reason}
+	}
+	if err == nil && (start.RunID != "" || start.State != api.StartFailed) {
+		a.hasStarted, a.pause = true, 0
+		a.progress()
+	}
+	return start, err
+}
+
+// runWatch is how long awaitRun waits, before its caller checks again whether the run's node still answers.
+const runWatch = 10 * time.Second
+
+// awaitRun waits for the end of a run, which costs much less than a look at its round. It returns the run's record, which has no
+// outcome if the run is still in progress, or nil if this node has no record.
+func (a *attempt) awaitRun(ctx context.Context, job, id, node string) *history.Run {
+	for began := time.Now(); ; {
+		run, isKnown := a.cfg.Records.FindRun(job, id, node)
+		waited := time.Since(began)
+		switch {
+		case !isKnown:
+			return nil
+		case run.Outcome != "":
+			a.pause = 0
+			return &run
+		case waited > runWatch || timing.Sleep(ctx, max(waited/8, time.Millisecond)) != nil:
+			return &run
+		}
+	}
+}
+
+// isOwn reports whether the order has started a run. A node of version 0.12 does not store the key.
+func (a *attempt) isOwn(run *history.Run) bool { return run != nil && run.Key == a.order.ID }
