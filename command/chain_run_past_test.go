@@ -22,10 +22,9 @@ jobs:
 		expect(t, base.ExitOK, []string{"Started orders", "report succeeded", "The round of 2026-01-01 03:00:00Z succeeded"}, nil)
 	run(t, env, "chain", "run", "orders", "-at", "2026-01-01").expect(t, base.ExitFailed, nil, []string{"has run"})
 	run(t, env, "chain", "run", "orders", "-from", "2026-01-01", "-to", "2026-01-03").expect(t, base.ExitFailed,
-		[]string{"[1/3] 2026-01-01 03:00:00Z\nThe round has run.\n", "The round of 2026-01-02 03:00:00Z succeeded", "report failed"},
-		[]string{"the round of 2026-01-03 03:00:00Z did not succeed"})
+		[]string{"01 03:00:00Z  has run\n", "02 03:00:00Z  succeeded\n", "03 03:00:00Z  failed: report: exited with code 1\n"}, nil)
 	run(t, env, "chain", "run", "orders", "-from", "2026-01-02", "-to", "2026-01-03").expect(t, base.ExitFailed,
-		[]string{"[2/2] 2026-01-03 03:00:00Z\nThe round has run without success"},
+		[]string{"[2/2] orders  2026-01-03 03:00:00Z  has run without success"},
 		[]string{"yacron2 repair orders -from 2026-01-03T03:00:00Z -to 2026-01-03T03:00:00Z"})
 	assert.Equal(t, 2, successesOf(t, env, "report"), "successful reports")
 
@@ -48,7 +47,7 @@ jobs:
 		assert.Equal(t, repeats, successesOf(t, env, "orders"), "runs of a first job")
 		assert.Equal(t, repeats, successesOf(t, env, "report"), "runs of the step")
 	}
-	run(t, env, "chain", "run", "stock", "-from", "2026-01-01", "-to", "2026-01-01").expect(t, base.ExitOK, []string{"The round has run."}, nil)
+	run(t, env, "chain", "run", "stock", "-from", "2026-01-01", "-to", "2026-01-01").expect(t, base.ExitOK, []string{"  has run\n"}, nil)
 
 	run(t, env, "chain", "run", "orders", "-at", "2026-01-04", "-again", "-set", "CODE=7", "-wait").
 		expect(t, base.ExitFailed, []string{"orders succeeded", "exited with code 7"}, []string{"stock failed"})

@@ -22,6 +22,8 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
+const ownKey = "own"
+
 // The moments at which an outage can begin.
 const (
 	beforeStart  = "before the start"
@@ -44,12 +46,14 @@ type outage struct {
 	// stalls makes the first stream of the run's output fall silent after its first line.
 	stalls bool
 	// newRuns replaces the runs on a that appear after the outage. They are in progress when the command first sees them.
+	// The Key ownKey stands for the key of the command's request.
 	newRuns []api.Run
 
 	mu      sync.Mutex
 	elapsed time.Duration
 	until   time.Duration // zero before the outage
 	listed  bool          // the new runs have been shown as in progress
+	key     string        // of the newest start
 	starts  []string      // the node of each start, and whether the outage was still going on
 }
 
@@ -109,11 +113,12 @@ func (o *outage) run(t *testing.T, options string) result {
 	return runWithClock(o.now, map[string]string{base.EnvAddress: server.URL}, strings.Fields("job run j "+options)...)
 }
 
-func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any {
+func (o *outage) start(w http.ResponseWriter, r *http.Request, node string) any {
 	if o.beginAt(startDropped) || o.isOn() && (node == "a" || o.ofVoter) {
 		o.fail(w)
 		return nil
 	}
+	o.key = r.URL.Query().Get("key")
 	o.starts = append(o.starts, node+render.If(o.isOn(), " during the outage"))
 	if o.beginAt(answerLost) {
 		o.fail(w)
@@ -130,15 +135,18 @@ func (o *outage) why(_ http.ResponseWriter, _ *http.Request, node string) any {
 	}
 	runs := o.newRuns
 	if runs == nil && slices.Contains(o.starts, node) {
-		runs = []api.Run{{ID: node}}
+		runs = []api.Run{{ID: node, Key: ownKey}}
 	}
 	for _, r := range runs {
 		r.Node, r.Trigger, r.Outcome = node, "manual", cmp.Or(r.Outcome, api.OutcomeSuccess)
 		r.StartedAt = api.At(noon.Add(-time.Second)) // Its clock is slow.
+		if r.Key == ownKey {
+			r.Key = o.key
+		}
 		if o.listed {
 			why.Runs = append(why.Runs, r)
 		} else {
-			why.Running = append(why.Running, api.RunningRun{ID: r.ID, Node: node, Trigger: r.Trigger, StartedAt: r.StartedAt})
+			why.Running = append(why.Running, api.RunningRun{ID: r.ID, Node: node, Trigger: r.Trigger, StartedAt: r.StartedAt, Key: r.Key})
 		}
 	}
 	o.listed = true
@@ -259,27 +267,19 @@ func TestWaitGivesUpAfterFiveMinutes(t *testing.T) {
 
 func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
 	t.Parallel()
-	with := func(id, dry string) api.Run {
-		return api.Run{ID: id, Values: &api.Values{Set: map[string]string{"DRY": dry}}}
-	}
 	for name, c := range map[string]struct {
-		options string
-		runs    []api.Run
-		want    int
+		runs []api.Run
+		want int
 	}{
-		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, base.ExitOK},
-		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, base.ExitFailed},
-		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, base.ExitFailed},
-		"additional values":   {"", []api.Run{with("a", "1")}, base.ExitFailed},
-		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, base.ExitFailed},
-		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, base.ExitFailed},
-		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, base.ExitFailed},
-		"only an earlier run": {"", []api.Run{}, base.ExitFailed},
+		"its run among others":   {[]api.Run{{ID: "other", Key: "other"}, {ID: "a", Key: ownKey}}, base.ExitOK},
+		"someone else's run":     {[]api.Run{{ID: "a", Key: "other"}}, base.ExitFailed},
+		"a node of version 0.12": {[]api.Run{{ID: "a"}}, base.ExitFailed},
+		"only an earlier run":    {[]api.Run{}, base.ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := &outage{begins: answerLost, lasts: -1, step: 4 * time.Second, newRuns: c.runs}
-			got := o.run(t, "-node a -wait "+c.options)
+			got := o.run(t, "-node a -wait")
 			got.requireCode(t, c.want)
 			if c.want == base.ExitFailed {
 				assert.Contains(t, got.err, "the result is unknown (yacron2 job history j -node a shows the runs)")

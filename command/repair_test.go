@@ -117,7 +117,7 @@ func TestRepairMistakes(t *testing.T) {
 	w.outage(10, 10, "export")
 	w.run("repair exprot").expect(t, base.ExitFailed, nil, []string{`did you mean "export"?`})
 	w.run("repair -node nowhere").expect(t, base.ExitFailed, nil, []string{"nowhere"})
-	w.run("repair -auto-approve -token read").expect(t, base.ExitFailed, []string{"may only read", "Repaired 0 of 1 firing."}, nil)
+	w.run("repair -auto-approve -token read").expect(t, base.ExitFailed, []string{"run again"}, []string{"may only read"})
 	assert.Equal(t, february(10), w.words("export.tried"), "runs")
 }
 

@@ -135,7 +135,7 @@ func chainRows(steps []api.Step) (rows [][]string) {
 				below = ""
 			}
 			row := []string{indent + branch + s.Name, s.State, s.Node, render.Instant(s.StartedAt), "", s.Reason}
-			if isSettled := s.Standing == api.StandingNotNeeded; isSettled && endedBadly(*s) {
+			if isSettled := s.Standing == api.StandingNotNeeded; isSettled && s.HasEndedBadly() {
 				row[1] += " (not needed)"
 			} else if api.IsLeft(s.Standing) && s.State == api.StepSucceeded {
 				row[1] += " (trial)"
@@ -164,19 +164,21 @@ job runs on the node that owns it.
 retries. Skipped jobs do not count as failures. Ctrl-C does not stop the round.
 
 -at and -from run the rounds of past firings that have not run, as in yacron2 run.
--from always waits for each round before it starts the next one.
+With -from, the agent waits for each round before it starts the next one. It
+continues if the terminal is closed, but Ctrl-C ends the work.
 
 An EveryNode chain runs on one node: the connected node, or that of -node. If the
 connected node does not run the chain, -wait and -from need -node.
 
 Exit codes: 0 started, 1 not started, 2 invalid usage. With -wait or -from: 0 all
-rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
+rounds succeeded, 1 a round did not, or its state stayed unknown.`)
 	j := &jobRun{Command: c}
 	j.at = c.Flags.Bound("at", "Run the round of the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+lookup.DateHelp)
 	j.from = c.Flags.Bound("from", "Run the rounds of all firings from this `TIME` or date on, one after the other.")
 	j.to = c.Flags.Bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.Flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
 	c.Flags.BoolVar(&j.wait, "wait", false, "Follow the round until all its jobs have ended.")
+	c.Flags.BoolVar(&j.detach, "detach", false, "With -from: "+detachHelp)
 	c.Flags.StringVar(&j.node, "node", "", "Start the first jobs on this `NODE`. An EveryNode chain runs there entirely.")
 	j.set = c.Flags.Parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {

@@ -43,7 +43,7 @@ func stepsAfter(chain *api.Chain, job string) []api.Step {
 // continuationHint names the command that runs the steps after a job which was started outside of a round.
 func continuationHint(chain *api.Chain, job string) string {
 	i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == job })
-	hasStoppedHere := i >= 0 && !chain.Firing.IsZero() && needsRepeat(&chain.Steps[i])
+	hasStoppedHere := i >= 0 && !chain.Firing.IsZero() && chain.Steps[i].NeedsRepeat()
 	if hasStoppedHere && canContinueAfter(chain, job) {
 		var options []string
 		for _, s := range stepsAfter(chain, job) {
@@ -92,7 +92,7 @@ func noteFailedRounds(ctx context.Context, c *base.Command, chain *api.Chain) {
 			break
 		}
 		steps := startingPoints(&other)
-		i := slices.IndexFunc(steps, func(s api.Step) bool { return endedBadly(s) && !s.Approval })
+		i := slices.IndexFunc(steps, func(s api.Step) bool { return s.HasEndedBadly() && !s.Approval })
 		if i < 0 {
 			continue
 		}

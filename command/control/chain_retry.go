@@ -178,20 +178,11 @@ func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 		switch {
 		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
 			repeated[s.Name] = true
-		case isSelected, len(from) == 0 && needsRepeat(&s):
+		case isSelected, len(from) == 0 && s.NeedsRepeat():
 			steps, repeated[s.Name] = append(steps, s), true
 		}
 	}
 	return steps
-}
-
-// needsRepeat reports whether a round has stopped at a job, or may have, because the job's node does not answer. A blocked step
-// starts only if the user names it.
-func needsRepeat(s *api.Step) bool {
-	hasFailed := (endedBadly(*s) || s.Stopped && isTrial(s)) && s.State != api.StepBlocked
-	// A step has no standing if the node knows its result only from the state of the chain.
-	lacksRecord := s.Standing == "" || s.Standing == api.StandingPending
-	return s.State == api.StepUnknown || hasFailed && (s.Stopped || lacksRecord)
 }
 
 // isTrial reports whether the state of a job is that of a trial, and not the round's own result.

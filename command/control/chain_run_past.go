@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/command/lookup"
 	"github.com/yacron2/yacron2/command/render"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // pastRounds is "chain run" with -at or -from. It runs past firings of all first jobs of a chain.
@@ -26,7 +27,7 @@ func (c *jobRun) runPastRounds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := pastRounds{c, firstJobs(&chain)}
+	p := pastRounds{c, chain.FirstJobs()}
 	if c.Job != chain.DAG && !slices.ContainsFunc(p.firsts, func(s api.Step) bool { return s.Name == c.Job }) {
 		return base.Failf("%s is not a first job of its chain", c.Job).WithHint("start the chain at %s, or repeat the step with yacron2 chain retry -from", chain.Name)
 	}
@@ -58,18 +59,16 @@ func (p pastRounds) checkDeclared() error {
 func (p pastRounds) valuesOf(first api.Step) map[string]string {
 	values := maps.Clone(p.set)
 	if len(p.firsts) > 1 {
-		maps.DeleteFunc(values, func(name, _ string) bool {
-			return !slices.ContainsFunc(first.Parameters, func(declared api.Parameter) bool { return declared.Name == name })
-		})
+		maps.DeleteFunc(values, func(name, _ string) bool { return !first.HasParameter(name) })
 	}
 	return values
 }
 
 // starterOf returns the "run" of a first job.
 func (p pastRounds) starterOf(first api.Step) *jobRun {
-	own := *p.Command
-	own.Job = first.Name
-	return &jobRun{Command: &own, at: p.at, from: p.from, to: p.to, node: p.node, again: p.again, wait: p.wait, longest: p.longest, set: p.valuesOf(first)}
+	starter := p.forJob(first.Name)
+	starter.set = p.valuesOf(first)
+	return starter
 }
 
 func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) error {
@@ -90,7 +89,15 @@ func (p pastRounds) runAt(ctx context.Context) error {
 	if err := p.checkRepeats(ctx, firing); err != nil {
 		return err
 	}
-	return p.runRound(ctx, firing, p.wait)
+	before, _ := fetchRound(ctx, p.Command, p.roundNode, firing) // the start reports errors
+	if !p.again && before.WouldStartPartly() {
+		return base.Failf("the round of %s has several first jobs and no records, so it starts only with -again", render.Instant(api.At(firing))).
+			WithHint("yacron2 runs shows whether the jobs have run")
+	}
+	if err := p.startRound(ctx, firing); err != nil || !p.wait {
+		return err
+	}
+	return followRound(ctx, p.Command, p.roundNode, api.At(firing), before.FirstJobs()...)
 }
 
 // runSpan runs the rounds of -from and -to, one after the other.
@@ -102,52 +109,7 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 	if err := p.checkRepeats(ctx, firings...); err != nil {
 		return err
 	}
-	code := base.ExitOK
-	var passedOver []time.Time
-	for i, firing := range firings {
-		p.Printf("[%d/%d] %s\n", i+1, len(firings), render.Instant(api.At(firing)))
-		switch err := p.runRound(ctx, firing, true); {
-		case !hasRun(err):
-			code = max(code, p.Report(err))
-		case p.hasFailed(ctx, firing):
-			p.Printf("The round has run without success, and is not repeated.\n")
-			passedOver = append(passedOver, firing)
-		default:
-			p.Printf("The round has run.\n")
-		}
-	}
-	if len(passedOver) > 0 {
-		return p.adviseRepair(passedOver)
-	}
-	return base.ExitCode(code)
-}
-
-// hasFailed reports whether the agent shows a round that has stopped with work undone.
-func (p pastRounds) hasFailed(ctx context.Context, firing time.Time) bool {
-	round, _ := fetchRound(ctx, p.Command, p.roundNode, firing) // Without an answer, nothing is known to have failed.
-	return slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.Stopped || needsRepeat(&s) })
-}
-
-func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
-	before, _ := fetchRound(ctx, p.Command, p.roundNode, firing) // the start reports errors
-	if p.wouldStartPartly(&before) {
-		return base.Failf("the round of %s has several first jobs and no records, so it starts only with -again", render.Instant(api.At(firing))).
-			WithHint("yacron2 runs shows whether the jobs have run")
-	}
-	if err := p.startRound(ctx, firing); err != nil || !wait {
-		return err
-	}
-	began := p.Now()
-	err := followRound(ctx, p.Command, p.roundNode, api.At(firing), firstJobs(&before)...)
-	p.longest = max(p.longest, p.Now().Sub(began))
-	return err
-}
-
-// wouldStartPartly reports whether the agent would accept only one of the first jobs of a round. The first start uses up the
-// agent's proof that the round has not run, so each further job needs its own record of a missed firing.
-func (p pastRounds) wouldStartPartly(round *api.Chain) bool {
-	lacksRecord := func(s api.Step) bool { return s.State == "" }
-	return !p.again && len(p.firsts) > 1 && slices.ContainsFunc(firstJobs(round), lacksRecord)
+	return p.orderBackfill(ctx, api.OrderRequest{Kind: api.OrderRounds, Again: p.again, Work: []api.OrderWork{p.workFor(firings)}})
 }
 
 // startRound starts the first jobs that have not run, or all of them with -again. The error satisfies hasRun if all have run.
@@ -172,7 +134,23 @@ func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
 	return nil
 }
 
-// firstJobs returns the first jobs of a round.
-func firstJobs(chain *api.Chain) []api.Step {
-	return slices.DeleteFunc(slices.Clone(chain.Steps), func(s api.Step) bool { return len(s.After) > 0 })
+// forbidWait is how long -at waits for the end of another run that keeps a first job from starting.
+const forbidWait = 30 * time.Second
+
+// startUnlessForbidden starts a firing. If the concurrency policy refuses that, it tries again once the job runs on no node. It
+// does not just keep trying, because each refusal is recorded.
+func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.Start, error) {
+	start, err := c.start(ctx, at)
+	if start.Code == api.StartForbidden {
+		c.Hintf("waiting: %s", render.Plain(start.Reason))
+	}
+	for giveUp := c.Now().Add(forbidWait); start.Code == api.StartForbidden && c.Now().Before(giveUp); {
+		if err := timing.Sleep(ctx, 700*time.Millisecond); err != nil { // not a whole second, which a schedule could keep pace with
+			return start, err
+		}
+		if job, _ := c.Client.AllNodes().Job(ctx, c.Job); !job.Running { // The start reports errors.
+			start, err = c.start(ctx, at)
+		}
+	}
+	return start, err
 }

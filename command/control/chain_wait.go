@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -20,17 +19,7 @@ const (
 	roundPatience = time.Minute
 )
 
-// The states of a job that has ended in its round.
-var (
-	goodEnds = []string{api.StepSucceeded, api.StepSkipped}
-	badEnds  = []string{api.StepFailed, api.StepLost, api.StepMissed, api.StepBlocked}
-)
-
-func endedBadly(s api.Step) bool { return slices.Contains(badEnds, s.State) }
-
-func hasEnded(s api.Step) bool { return endedBadly(s) || slices.Contains(goodEnds, s.State) }
-
-func isInProgress(s api.Step) bool { return s.State != "" && !hasEnded(s) }
+func isInProgress(s api.Step) bool { return s.State != "" && !s.HasEnded() }
 
 // roundFollower prints the progress of one round.
 type roundFollower struct {
@@ -76,22 +65,11 @@ func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
 	if err != nil {
 		return chain, err
 	}
-	if f.isOutdated(&chain) {
+	if chain.Shows(f.replaced) { // It shows none of the new starts yet.
 		return chain, errRoundNotKnown
 	}
 	f.replaced = nil
 	return chain, nil
-}
-
-// isOutdated reports whether an answer of the agent shows none of the new starts.
-func (f *roundFollower) isOutdated(chain *api.Chain) bool {
-	runID := func(s api.Step) string { return cmp.Or(s.Run, new(api.Run)).ID }
-	hasChanged := func(old api.Step) bool {
-		return !slices.ContainsFunc(chain.Steps, func(s api.Step) bool {
-			return s.Name == old.Name && s.State == old.State && runID(s) == runID(old)
-		})
-	}
-	return len(f.replaced) > 0 && !slices.ContainsFunc(f.replaced, hasChanged)
 }
 
 // update prints what is new in an answer of the agent, and reports whether the round has ended. An end or a wait counts
@@ -103,8 +81,8 @@ func (f *roundFollower) update(steps []api.Step) (ended bool) {
 		current[s.Name] = s
 		before := f.previous[s.Name]
 		confirmed := s.State == before.State && s.Reason == before.Reason
-		ended = ended && confirmed && hasEnded(s)
-		waitsForEarlierJob := s.State == api.StepWaiting && slices.ContainsFunc(s.After, func(name string) bool { return !hasEnded(current[name]) })
+		ended = ended && confirmed && s.HasEnded()
+		waitsForEarlierJob := s.State == api.StepWaiting && slices.ContainsFunc(s.After, func(name string) bool { return !new(current[name]).HasEnded() })
 		if s.State == api.StepRetrying || (confirmed && !waitsForEarlierJob) {
 			f.printOnce(s)
 		}
@@ -117,13 +95,13 @@ func (f *roundFollower) update(steps []api.Step) (ended bool) {
 // not printed.
 func (f *roundFollower) printOnce(s api.Step) {
 	key := [2]string{s.Name, s.State}
-	nothingToSay := !hasEnded(s) && s.Reason == ""
+	nothingToSay := !s.HasEnded() && s.Reason == ""
 	if f.printed[key] || nothingToSay {
 		return
 	}
 	f.printed[key] = true
 	line := s.Name + " " + s.State
-	if hasEnded(s) && s.Run != nil && !s.Approval {
+	if s.HasEnded() && s.Run != nil && !s.Approval {
 		line += render.Prefixed(" on ", s.Node) + render.Prefixed(", took ", render.Seconds(s.Run.Duration))
 	}
 	f.Printf("%s\n", render.Plain(line+render.Prefixed(": ", s.Reason)))
@@ -134,7 +112,7 @@ func (f *roundFollower) printOnce(s api.Step) {
 
 // result prints or returns the outcome of a round that has ended.
 func (f *roundFollower) result(chain *api.Chain) error {
-	i := slices.IndexFunc(chain.Steps, endedBadly)
+	i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.HasEndedBadly() })
 	if i < 0 {
 		f.Printf("The round of %s %s.\n", render.Instant(f.firing), render.Plain(goodEndText(chain)))
 		return nil

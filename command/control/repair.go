@@ -16,11 +16,12 @@ import (
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
-// repairing holds the options and the plan of one repair. repair_run.go carries out the plan.
+// repairing holds the options and the plan of one repair. The agent carries out the plan.
 type repairing struct {
 	*base.Command
 	query                        api.RepairQuery
 	dismiss, dryRun, autoApprove bool
+	detach, follow, stop         bool
 	note                         string
 
 	RepairReport
@@ -30,6 +31,16 @@ type repairing struct {
 type RepairReport struct {
 	Plan    api.RepairPlan `json:"plan"`
 	Results []RepairResult `json:"results,omitempty"`
+	Order   *api.Order     `json:"order,omitempty"` // only with -detach
+}
+
+// RepairResult says what has become of one planned firing, or of one dismissal. See api.OrderResult.
+type RepairResult struct {
+	Job    string      `json:"job"`
+	Host   string      `json:"host,omitempty"`
+	Firing api.Instant `json:"firing"`
+	Result string      `json:"result"`
+	Reason string      `json:"reason,omitempty"`
 }
 
 // RepairCommand defines "yacron2 repair".
@@ -39,6 +50,10 @@ Finds the firings and rounds that have failed or were missed, shows a plan, and
 asks before it runs them. Without -from, it covers the problems that status
 shows. Each firing gets its own date and values. Work that has succeeded is never
 repeated, and work that may have been done needs -lost.
+
+The agent does the work, and continues if the terminal is closed or the agent
+restarts. Ctrl-C ends the repair. -follow shows the repairs and backfills in
+progress, and -stop ends them for the selected jobs.
 
 -dismiss records instead that nobody will repair these firings, or these manual
 runs. Their problems end, and the next failure is reported as usual.
@@ -63,10 +78,18 @@ Exit codes:
 	c.Flags.BoolVar(&r.dismiss, "dismiss", false, "Record that nobody will repair the failures, instead of running anything.")
 	c.Flags.StringVar(&r.note, "note", "", "The `TEXT` that says why, for -dismiss or -latest.")
 	c.Flags.BoolVar(&r.dryRun, "dry-run", false, "Only show the plan.")
+	c.Flags.BoolVar(&r.detach, "detach", false, detachHelp)
+	c.Flags.BoolVar(&r.follow, "follow", false, "Show the repairs and backfills in progress until they end. Ctrl-C does not end them.")
+	c.Flags.BoolVar(&r.stop, "stop", false, "End the repairs and backfills in progress. The runs that have started continue.")
 	c.Flags.AutoApprove(&r.autoApprove, "Do not ask for confirmation.")
 	c.FormatFlag()
 	return func(ctx context.Context) error {
+		plans := slices.ContainsFunc([]string{"from", "to", "node", "lost", "paused", "latest", "dismiss", "note", "dry-run", "detach"}, c.Flags.Given)
 		switch {
+		case r.follow && r.stop, (r.follow || r.stop) && plans:
+			return base.Usagef("-follow and -stop take only a selection of jobs")
+		case r.detach && r.dismiss:
+			return base.Usagef("-detach cannot be combined with -dismiss")
 		case from.IsZero() && !to.IsZero():
 			return base.Usagef("-to needs -from")
 		case !to.IsZero() && to.Last(time.UTC).Before(from.First(time.UTC)):
@@ -100,21 +123,35 @@ func (r *repairing) execute(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if r.Plan, err = r.Client.RepairPlan(ctx, r.query); err != nil {
-		return base.IfNotFound(err, r.Explain(err).WithHint("yacron2 members lists the nodes"))
-	}
 	stdout := r.Stdout
 	if r.Format == base.FormatJSON { // The plan and the progress are for the person who answers the question.
 		r.Stdout = r.Stderr
+	}
+	var result any
+	switch {
+	case r.follow:
+		result, err = forEachOrder(ctx, r.Command, followListed)
+	case r.stop:
+		result, err = forEachOrder(ctx, r.Command, stopListed)
+	default:
+		result, err = r.planAndCarryOut(ctx)
+	}
+	if r.Stdout = stdout; r.Format == base.FormatJSON && result != nil {
+		return errors.Join(r.JSON(result, "  "), err)
+	}
+	return err
+}
+
+// planAndCarryOut returns the RepairReport, or nil if there is no plan.
+func (r *repairing) planAndCarryOut(ctx context.Context) (report any, err error) {
+	if r.Plan, err = r.Client.RepairPlan(ctx, r.query); err != nil {
+		return nil, base.IfNotFound(err, r.Explain(err).WithHint("yacron2 members lists the nodes"))
 	}
 	r.printPlan()
 	if !r.dryRun {
 		err = r.carryOut(ctx)
 	}
-	if r.Stdout = stdout; r.Format == base.FormatJSON {
-		return errors.Join(r.JSON(r.RepairReport, "  "), err)
-	}
-	return err
+	return r.RepairReport, err
 }
 
 // covers reports whether the command acts on some work of the plan.
@@ -134,7 +171,7 @@ func (r *repairing) printPlan() {
 		} else if r.dismiss {
 			action = "not dismissed: " + w.Reason
 		}
-		rows[i] = []string{w.Job + render.Prefixed(" on ", w.Host), fmt.Sprint(w.Count, render.If(w.More, "+")), render.Instant(w.First), action}
+		rows[i] = []string{jobOnHost(w.Job, w.Host), fmt.Sprint(w.Count, render.If(w.More, "+")), render.Instant(w.First), action}
 	}
 	none := "Nothing is left to repair in that period."
 	switch {
@@ -175,9 +212,6 @@ func (r *repairing) carryOut(ctx context.Context) error {
 		}
 		err = act(ctx)
 	}
-	if r.query.Latest && ctx.Err() == nil {
-		err = cmp.Or(r.dismissEarlier(ctx), err)
-	}
 	if hasMore && !r.dismiss && err == nil {
 		err = base.Failf("the plan did not have room for all firings").WithHint("the same command repairs the next ones")
 	}
@@ -204,34 +238,50 @@ func (r *repairing) needsAttention() (firings int) {
 	return firings
 }
 
-// dismissEarlier implements the second half of -latest, for the jobs whose newest firing has been repaired.
-func (r *repairing) dismissEarlier(ctx context.Context) error {
-	isRepaired := func(d api.Dismissal) bool {
-		return slices.ContainsFunc(r.Results, func(f RepairResult) bool { return f.Job == d.Job && f.Host == d.Host && f.Result == resultRepaired })
-	}
-	dismissals := slices.DeleteFunc(slices.Clone(r.Plan.Dismissals), func(d api.Dismissal) bool { return !isRepaired(d) })
-	return r.storeDismissals(ctx, dismissals, cmp.Or(r.note, "a later firing was repaired with -latest"), "earlier firings")
-}
-
-func (r *repairing) dismissAll(ctx context.Context) error {
-	return r.storeDismissals(ctx, r.Plan.Dismissals, r.note, "failures")
-}
-
-// storeDismissals stores some dismissals of the plan, and continues after a refusal. what says what they cover.
-func (r *repairing) storeDismissals(ctx context.Context, dismissals []api.Dismissal, note, what string) error {
-	code := base.ExitOK
-	for _, d := range dismissals {
-		d.Note, r.Job = note, d.Job
-		result := RepairResult{Job: d.Job, Host: d.Host, Firing: d.Last, Result: resultDismissed}
-		if err := r.Client.Dismiss(ctx, d); err != nil {
-			code, result.Result, result.Reason = r.Report(err), resultLeft, r.Explain(err).Text
-		} else {
-			r.Printf("Dismissed the %s of %s.\n", what, render.Plain(d.Job+render.Prefixed(" on ", d.Host)))
+// repairAll orders the repair of the planned firings.
+func (r *repairing) repairAll(ctx context.Context) error {
+	request := api.OrderRequest{Kind: api.OrderRepair, Work: r.Plan.OrderWork(), Lost: r.query.Lost, Paused: r.query.Paused}
+	if r.query.Latest {
+		for _, d := range r.Plan.Dismissals {
+			d.Note = cmp.Or(r.note, "a later firing was repaired with -latest")
+			request.Dismissals = append(request.Dismissals, d)
 		}
-		r.Results = append(r.Results, result)
+	}
+	order, err := submitOrder(ctx, r.Command, request, r.detach)
+	if r.detach && err == nil {
+		r.Order = &order
+		return nil
+	}
+	results := slices.Concat(byJob(order.Results)...)
+	for _, isDismissal := range []bool{false, true} {
+		for _, result := range results {
+			if result.IsDismissal == isDismissal && (!isDismissal || result.Result != api.ResultNotTried) {
+				r.addResult(&result)
+			}
+		}
+	}
+	return concludeOrder(r.Command, &order, err)
+}
+
+// dismissAll stores the dismissals of the plan, and continues after a refusal.
+func (r *repairing) dismissAll(ctx context.Context) error {
+	code := base.ExitOK
+	for _, d := range r.Plan.Dismissals {
+		d.Note, r.Job = r.note, d.Job
+		result := api.OrderResult{Job: d.Job, Host: d.Host, Firing: d.Last, Result: api.ResultDismissed}
+		if err := r.Client.Dismiss(ctx, d); err != nil {
+			code, result.Result, result.Reason = r.Report(err), api.ResultLeft, r.Explain(err).Text
+		} else {
+			printDismissal(r.Command, &result, "failures")
+		}
+		r.addResult(&result)
 	}
 	if code != base.ExitOK {
 		return base.ExitCode(code)
 	}
 	return nil
+}
+
+func (r *repairing) addResult(result *api.OrderResult) {
+	r.Results = append(r.Results, RepairResult{result.Job, result.Host, result.Firing, result.Result, result.Reason})
 }

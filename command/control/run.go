@@ -1,9 +1,7 @@
 package control
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -11,11 +9,8 @@ import (
 	"github.com/yacron2/yacron2/command/base"
 	"github.com/yacron2/yacron2/command/lookup"
 	"github.com/yacron2/yacron2/command/render"
-	"github.com/yacron2/yacron2/command/view"
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/internal/timetext"
-	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // jobRun starts a job now, or runs past firings.
@@ -31,10 +26,10 @@ type jobRun struct {
 	several     bool              // node is "all" or a tag, or the command is a roll
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops
-	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
-	longest     time.Duration     // of the past firings that -from has run so far
-	output      sync.Mutex        // held while runs are followed and something is printed
-	results     []StartResult     // for -format=json
+	detach      bool
+	order       api.Order     // of -from
+	output      sync.Mutex    // held while runs are followed and something is printed
+	results     []StartResult // for -format=json
 }
 
 // RunCommand defines "yacron2 run".
@@ -47,9 +42,10 @@ starts on the connected node.
 If a pattern or -label selects several jobs, the command lists them and asks first.
 
 -at and -from run past firings that have not run on any node. Use repair for the
-firings that have failed. With -node all or a tag, the job starts on all hosts at
-once, or with -batch on a few at a time. The command waits for the result only
-with -wait, -from or -batch.
+firings that have failed. The agent carries out -from, even if the terminal is
+closed. With -node all or a tag, the job starts on all hosts at once, or with
+-batch on a few at a time. The command waits for the result only with -wait,
+-from or -batch.
 
 The manual's page "Run a job by hand" has the rules.
 
@@ -57,7 +53,7 @@ Exit codes:
   0    started or queued; with -from, all firings have succeeded, now or before
   1    not started, or a run did not succeed
   2    invalid usage
-  130  interrupted; the job continues
+  130  interrupted; the job continues, but -from starts no further firings
 
 With -wait for a single job and without -batch, a failed job's own exit code is
 returned, or 1 if it is 0 or missing.`)
@@ -75,6 +71,7 @@ func (c *jobRun) action() base.Action {
 	c.Flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
 	c.Flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
 	c.Flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
+	c.Flags.BoolVar(&c.detach, "detach", false, "With -from: "+detachHelp)
 	c.Flags.AutoApprove(&c.autoApprove, "Do not ask before starting several jobs.")
 	c.AddSelection()
 	c.FormatFlag()
@@ -95,44 +92,45 @@ func (c *jobRun) checkFiringOptions() error {
 		return base.Usagef("-to needs -from")
 	case c.again && !at && !from:
 		return base.Usagef("-again needs -at or -from")
+	case c.detach && !from:
+		return base.Usagef("-detach needs -from")
 	}
 	return nil
 }
 
-// execute starts c.Job.
-func (c *jobRun) execute(ctx context.Context) error {
-	at, from := !c.at.IsZero(), !c.from.IsZero()
-	tagged, err := c.taggedNodes(ctx)
-	if err != nil {
-		return err
+// prepare chooses the nodes of c.Job, and checks the parameters. If -node is a tag, it returns the nodes that have it.
+func (c *jobRun) prepare(ctx context.Context) (tagged []string, err error) {
+	isPast := !c.at.IsZero() || !c.from.IsZero()
+	if tagged, err = c.taggedNodes(ctx); err != nil {
+		return nil, err
 	}
 	c.several = c.node == lookup.AllNodes || len(tagged) > 0 || c.batch > 0
-	if c.several && (at || from) {
-		return base.Usagef("-node all or a tag cannot be combined with -at or -from: name one node")
+	switch {
+	case c.several && isPast:
+		err = base.Usagef("-node all or a tag cannot be combined with -at or -from: name one node")
+	case c.batch > 0:
+		err = c.checkRollTarget(ctx)
+	case !c.several:
+		c.node, err = lookup.ChooseNode(ctx, c.Command, c.node)
 	}
-	if c.batch > 0 {
-		if err := c.checkRollTarget(ctx); err != nil {
-			return err
-		}
-	}
-	if !c.several {
-		node, err := lookup.ChooseNode(ctx, c.Command, c.node)
-		if err != nil {
-			return err
-		}
-		c.node = node
+	if err != nil {
+		return nil, err
 	}
 	if c.node == "" {
 		c.node = c.owner(ctx)
 	}
-	defer c.noteLaterSteps(ctx)
-	switch err := checkParameters(ctx, c.Command, c.set, at || from); {
-	case err != nil:
+	return tagged, checkParameters(ctx, c.Command, c.set, isPast)
+}
+
+// execute starts c.Job, now or for the firing of -at.
+func (c *jobRun) execute(ctx context.Context) error {
+	tagged, err := c.prepare(ctx)
+	if err != nil {
 		return err
-	case c.several:
+	}
+	defer c.noteLaterSteps(ctx)
+	if c.several {
 		return c.runOnAll(ctx, tagged)
-	case from:
-		return c.backfill(ctx)
 	}
 	firing, err := lookup.ResolveAt(ctx, c.Command, *c.at, lookup.AnyFiring)
 	if err != nil {
@@ -143,7 +141,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 	}
 	start, err := c.start(ctx, firing)
 	if hasRun(err) {
-		return c.Explain(err).WithHint("if it has failed, %s repeats it; -again repeats it in any case", c.repairLine(firing, firing))
+		return c.Explain(err).WithHint("if it has failed, %s repeats it; -again repeats it in any case", repairLine(c.Job, firing, firing))
 	} else if err != nil {
 		return err
 	}
@@ -189,142 +187,5 @@ func (c *jobRun) startOn(ctx context.Context, node string) (api.Start, error) {
 	return c.startNow(ctx, node, reachable)
 }
 
-// span returns the first and the last instant of -from and -to.
-func (c *jobRun) span(ctx context.Context) (from, to time.Time, err error) {
-	zone := time.UTC
-	if c.from.IsDate || c.to.IsDate {
-		job, err := c.Client.Job(ctx, c.Job)
-		if err != nil {
-			return from, to, err
-		}
-		if zone, err = view.ZoneOf(&job); err != nil {
-			return from, to, err
-		}
-	}
-	from, to = c.from.First(zone), c.to.Last(zone)
-	if !to.IsZero() && to.Before(from) {
-		return from, to, base.Usagef("-from is after -to: the range would run from %s back to %s", render.Instant(api.At(from)), render.Instant(api.At(to)))
-	}
-	if to.IsZero() || to.After(c.Now()) {
-		to = c.Now()
-	}
-	return from, to, nil
-}
-
-// maxBackfill is how many firings one call runs.
-const maxBackfill = 1000
-
-// firingsOfSpan returns the firings of -from and -to. If there are none, it says so.
-func (c *jobRun) firingsOfSpan(ctx context.Context) ([]time.Time, error) {
-	from, to, err := c.span(ctx)
-	if err != nil {
-		return nil, err
-	}
-	next, err := c.Client.Next(ctx, c.Job, maxBackfill, from.Add(-time.Nanosecond))
-	if err != nil {
-		return nil, err
-	}
-	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(to) })
-	switch len(firings) {
-	case 0:
-		c.Printf("%s was not due in that time.\n", render.Plain(c.Job))
-	case maxBackfill:
-		return nil, base.Usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
-	}
-	return lists.Map(firings, func(f api.Firing) time.Time { return f.At.Time }), nil
-}
-
-// backfill lists the firings of a span and runs them, one after the other.
-func (c *jobRun) backfill(ctx context.Context) error {
-	firings, err := c.firingsOfSpan(ctx)
-	if err != nil || len(firings) == 0 {
-		return err
-	}
-	if err := c.checkRepeat(ctx, firings...); err != nil {
-		return err
-	}
-	texts := lists.Map(firings, func(at time.Time) string { return render.Instant(api.At(at)) })
-	c.Printf("%s of %s, from %s to %s:\n", render.Count(len(firings), "firing"), render.Plain(c.Job), texts[0], texts[len(texts)-1])
-	for _, text := range texts {
-		c.Printf("  %s\n", text)
-	}
-	undone, err := c.undoneFirings(ctx, firings[0], firings[len(firings)-1])
-	if err != nil {
-		return err
-	}
-	failed := false
-	var passedOver []time.Time
-	for i, at := range firings {
-		outcome, ok := c.runOne(ctx, at)
-		if outcome == outcomeHasRun && undone[at.Unix()] {
-			outcome, passedOver = "has run without success, and is not repeated", append(passedOver, at)
-		}
-		c.Printf("[%d/%d] %s  %s\n", i+1, len(firings), texts[i], render.Plain(outcome))
-		failed = failed || !ok
-	}
-	if len(passedOver) > 0 {
-		return c.adviseRepair(passedOver)
-	}
-	return base.FailedIf(failed)
-}
-
-// outcomeHasRun is the outcome of runOne for a firing that is passed over.
-const outcomeHasRun = "has run"
-
-// forbidWait lets a backfill outlast a scheduled run. It is limited, because scripts expect an end even if
-// that run is stuck.
-const forbidWait = 30 * time.Second
-
-// startUnlessForbidden starts a firing. While the concurrency policy refuses the start, it waits for up to forbidWait,
-// and longer if the job is known to be slow: a firing that has waited for the previous past firing goes first.
-func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.Start, error) {
-	start, err := c.start(ctx, at)
-	for err == nil && start.Code == api.StartForbidden {
-		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait+2*c.longest)); !c.Now().Before(c.giveUp) {
-			break
-		}
-		c.Hintf("waiting: %s", render.Plain(start.Reason))
-		if err = c.awaitRunning(ctx); err == nil {
-			start, err = c.start(ctx, at)
-		}
-	}
-	return start, err
-}
-
 // hasRun reports whether the start of a firing was refused because the firing has run. err may be nil.
 func hasRun(err error) bool { return api.CodeOf(err) == api.CodeRan }
-
-// runOne runs one firing, waits for its end, and describes the result.
-func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
-	start, err := c.startUnlessForbidden(ctx, at)
-	c.recordStart(c.node, at, start, err)
-	switch {
-	case hasRun(err):
-		return outcomeHasRun, true
-	case err != nil:
-		c.Report(err)
-		return "was not started", false
-	case start.State == api.StartFailed:
-		return "did not start: " + start.Reason, false
-	}
-	c.giveUp = time.Time{}
-	began := c.Now()
-	r, err := c.waitForRun(ctx, start)
-	if err != nil {
-		return "started, result unknown: " + err.Error(), false
-	}
-	c.recordEnd(r)
-	c.longest = max(c.longest, c.Now().Sub(began))
-	return view.ExitText(r.Outcome, r.ExitCode) + render.Prefixed(", took ", render.Seconds(r.Duration)), r.Outcome == api.OutcomeSuccess
-}
-
-// awaitRunning waits until the job runs on no node, or until giveUp. It does not just try again, because each
-// refusal is recorded.
-func (c *jobRun) awaitRunning(ctx context.Context) error {
-	for c.Now().Before(c.giveUp) && timing.Sleep(ctx, 700*time.Millisecond) == nil { // not a whole second, which a schedule could keep pace with
-		if job, err := c.Client.AllNodes().Job(ctx, c.Job); err != nil || !job.Running {
-			return err
-		}
-	}
-	return ctx.Err()
-}

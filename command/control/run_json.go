@@ -30,6 +30,8 @@ func (c *jobRun) executeAsJSON(ctx context.Context) error {
 	err := c.executeSelection(ctx)
 	c.Stdout = stdout
 	switch {
+	case c.detach && c.order.ID != "":
+		return cmp.Or(c.JSON(c.order, "  "), err)
 	case len(c.results) == 0 && err != nil:
 		return err
 	case c.several || backfills || !c.namesOneJob():

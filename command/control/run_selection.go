@@ -19,7 +19,9 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 	}
 	c.Selection = c.Selection.PreferNames(func(name string) bool { return lookup.IsJob(ctx, c.Command, name) })
 	if c.namesOneJob() {
-		c.Job = c.Selection.Patterns[0]
+		if c.Job = c.Selection.Patterns[0]; !c.from.IsZero() {
+			return c.backfill(ctx, []string{c.Job})
+		}
 		return c.execute(ctx)
 	}
 	names, err := c.selectedNames(ctx)
@@ -33,6 +35,9 @@ func (c *jobRun) executeSelection(ctx context.Context) error {
 		if !c.IsApproved("Start these "+render.Count(len(names), "job")+"?", "start them") {
 			return base.Failf("nothing was started")
 		}
+	}
+	if !c.from.IsZero() {
+		return c.backfill(ctx, names)
 	}
 	failed := false
 	for _, name := range names {
@@ -84,23 +89,32 @@ func (c *jobRun) selectedNames(ctx context.Context) ([]string, error) {
 
 // executeOne starts one job of several, prints its error, and adds its results to those of c. It returns the exit code.
 func (c *jobRun) executeOne(ctx context.Context, name string) int {
-	own := *c.Command
-	own.Job = name
-	one := &jobRun{
-		Command: &own, at: c.at, from: c.from, to: c.to, again: c.again, wait: c.wait,
-		set: maps.Clone(c.set), node: c.node, batch: c.batch, maxFailures: c.maxFailures,
-	}
+	one := c.forJob(name)
 	if c.wait || c.batch > 0 {
 		c.Notef("%s:", name) // The job's output does not name the job.
 	}
 	err := one.execute(ctx)
-	code := own.Report(err)
 	if len(one.results) == 0 && err != nil {
 		one.recordStart(one.node, c.at.Time, api.Start{}, err)
 	}
+	c.addResultsOf(one)
+	return one.Report(err)
+}
+
+// forJob returns the same command for a given job, without results.
+func (c *jobRun) forJob(name string) *jobRun {
+	own := *c.Command
+	own.Job = name
+	return &jobRun{
+		Command: &own, at: c.at, from: c.from, to: c.to, again: c.again, wait: c.wait,
+		set: maps.Clone(c.set), node: c.node, batch: c.batch, maxFailures: c.maxFailures,
+	}
+}
+
+// addResultsOf adds the results of a command from forJob.
+func (c *jobRun) addResultsOf(one *jobRun) {
 	for _, result := range one.results {
-		result.Job = name
+		result.Job = render.If(!c.namesOneJob(), one.Job)
 		c.results = append(c.results, result)
 	}
-	return code
 }

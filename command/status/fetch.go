@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -38,6 +39,9 @@ func fetchStatus(ctx context.Context, c *base.Command) (*Overall, error) {
 	if s.RemovedRuns, err = client.RemovedRuns(ctx); err != nil {
 		return nil, err
 	}
+	if err := s.addOrders(ctx, c); err != nil {
+		return nil, err
+	}
 	if err := narrowStatus(ctx, c, s, &jobs); err != nil {
 		return nil, err
 	}
@@ -62,6 +66,20 @@ func fetchStatus(ctx context.Context, c *base.Command) (*Overall, error) {
 		s.State = stateJobs
 	}
 	return s, nil
+}
+
+// addOrders adds the orders that are in progress, or have left work without their author having seen that.
+func (s *Overall) addOrders(ctx context.Context, c *base.Command) error {
+	list, err := c.Client.AllNodes().Orders(ctx, c.APISelection())
+	if api.StatusOf(err) == http.StatusNotFound { // An agent of version 0.12 has no orders.
+		return nil
+	}
+	s.Orders = slices.DeleteFunc(list.Orders, func(o api.Order) bool { return o.State != api.OrderRunning && !o.Reported })
+	neverAsks := s.Cluster.Lease != nil || s.Cluster.Confined // A permanent note would say nothing.
+	if len(list.NotAsked) > 0 && !neverAsks {
+		s.Notes = append(s.Notes, view.NotAskedText(list.NotAsked))
+	}
+	return err
 }
 
 // noteSlowNodes names the nodes that have handed over their jobs because of a slow link.

@@ -54,6 +54,7 @@ func printStatus(c *base.Command, s *Overall) {
 	view.PrintList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.PrintSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, lists.Map(s.Silences, silenceRow))
 	printPeriods(c.Env, s.Planned)
+	view.PrintOrders(c.Env, s.Orders)
 	printRepairs(c, s)
 }
 

@@ -98,6 +98,7 @@ type Overall struct {
 	Waiting     []statusItem `json:"waiting,omitempty"` // jobs that poll
 
 	RemovedRuns []api.RemovedRun `json:"removed_runs,omitempty"` // in progress; Running does not count them
+	Orders      []api.Order      `json:"orders,omitempty"`       // the repairs and backfills that are in progress, or are reported
 
 	Node    *api.Node    `json:"node,omitempty"`
 	Cluster *api.Cluster `json:"cluster,omitempty"`
