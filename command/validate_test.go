@@ -230,3 +230,22 @@ func TestStrictAcceptsJobsBehindALimit(t *testing.T) {
 	limited := jobsDir(t, "limits: {db: 3}\ndefaults: {uses: [db]}\n"+jobs)
 	run(t, nil, "validate", "-strict", "-bundle", limited).expect(t, base.ExitOK, []string{"Valid: 12 jobs"}, nil)
 }
+
+func TestValidateNamesTheDefaultDirectoryThatItHasNotRead(t *testing.T) {
+	stray := configDir(t, map[string]string{"stray.yaml": goodJobs})
+	secrets := configDir(t, map[string]string{"slack-url": "https://hooks.example.org/secret"})
+	service := configDir(t, map[string]string{"jobs.yaml": goodJobs})
+	validate := func(first string, args ...string) result {
+		var out, err strings.Builder
+		env := testEnv(nil, &out, &err)
+		env.ConfigDirs = []string{first, service}
+		code := Run(append([]string{"validate"}, args...), env)
+		return result{code, out.String(), err.String()}
+	}
+	valid := []string{"Valid: 1 job"}
+
+	warning := "warning: reading only " + stray + ", although " + service + " has configuration files too"
+	validate(stray).expect(t, base.ExitOK, valid, []string{warning, "-config-dir " + service})
+	validate(stray, stray).expect(t, base.ExitOK, valid, nil)
+	validate(secrets).expect(t, base.ExitOK, valid, nil)
+}

@@ -49,6 +49,12 @@ func (s *Source) Resolve(c *Command) error {
 	if s.Given() {
 		return nil
 	}
+	return s.useDefault(c)
+}
+
+// useDefault chooses one of the default directories. It warns if another one has configuration files too, because the
+// service may be reading that one.
+func (s *Source) useDefault(c *Command) error {
 	// A directory may exist for certificates and tokens only.
 	i := slices.IndexFunc(c.ConfigDirs, config.HasFiles)
 	if i < 0 {
@@ -59,6 +65,12 @@ func (s *Source) Resolve(c *Command) error {
 			WithHint("specify it with -config-dir or -config-file")
 	}
 	s.ConfigDirs = []string{c.ConfigDirs[i]}
+	for _, other := range c.ConfigDirs[i+1:] {
+		if config.HasFiles(other) {
+			c.Warnf("reading only %s, although %s has configuration files too", c.ConfigDirs[i], other)
+			c.Hintf("the systemd unit and the image read only %[1]s; to do the same, add: -config-dir %[1]s", other)
+		}
+	}
 	return nil
 }
 
