@@ -21,6 +21,8 @@ type part struct {
 	omit []string // keys that the intro or their parent's entry covers
 	// plain are mappings that get no entry, because the entries of their keys say everything.
 	plain []string
+	// examples has an example of each key, by its path. It is nil if the part shows no examples.
+	examples map[string]string
 }
 
 // keysPage returns the reference of all keys. It is an error if a key has no text.
@@ -76,11 +78,19 @@ func (w *writer) part(p part) {
 	w.keys(p, at.Keys, "")
 }
 
-func (w *writer) entry(name, kind, byDefault, meaning string) {
+// entry describes the key with a path below the part.
+func (w *writer) entry(p part, path, kind, byDefault, meaning string) {
 	if byDefault != "" {
 		kind += ". Default: " + byDefault
 	}
-	w.text += fmt.Sprintf("\n### `%s`\n\n*%s*\n\n%s.\n", name, kind, capitalised(meaning))
+	w.text += fmt.Sprintf("\n### `%s`\n\n*%s*\n\n%s.\n", p.prefix+path, kind, capitalised(meaning))
+	if p.examples == nil {
+		return
+	}
+	if p.examples[path] == "" {
+		w.err = errors.Join(w.err, fmt.Errorf("the key %q of %q has no example", path, p.path))
+	}
+	w.text += "\nExample: `" + p.examples[path] + "`\n"
 }
 
 // capitalised makes the first letter a capital, also within a link.
@@ -104,15 +114,15 @@ func (w *writer) keys(p part, keys []config.Key, prefix string) {
 		case slices.Contains(p.plain, path):
 			w.keys(p, k.Keys, path+".")
 		case k.Name == "notify":
-			w.entry(p.prefix+path, "[receivers](#reports)", "", sentences(k.About, where))
+			w.entry(p, path, "[receivers](#reports)", "", sentences(k.About, where))
 		case elsewhere:
-			w.entry(p.prefix+path, typeOf(k), defaultOf(k), sentences(k.About, where))
+			w.entry(p, path, typeOf(k), defaultOf(k), sentences(k.About, where))
 		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Name == "notify":
-			w.entry(p.prefix+path+".notify", "[receivers](#reports)", "", k.About)
+			w.entry(p, path+".notify", "[receivers](#reports)", "", k.About)
 		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Type == "secret": // one entry says it all
-			w.entry(p.prefix+path+"."+k.Keys[0].Name, typeOf(k.Keys[0]), "", k.About)
+			w.entry(p, path+"."+k.Keys[0].Name, typeOf(k.Keys[0]), "", k.About)
 		default:
-			w.entry(p.prefix+path, typeOf(k), defaultOf(k), sentences(k.About, notInID(k)))
+			w.entry(p, path, typeOf(k), defaultOf(k), sentences(k.About, notInID(k)))
 			if k.FreeNames {
 				path += ".NAME"
 			}

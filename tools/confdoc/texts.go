@@ -43,8 +43,9 @@ var parts = []part{
 	{title: "Top level", path: "", skip: map[string]string{"defaults": "", "notify": "At the top level, it is short for `onProblem: {notify: …}`, and a configuration has only one of the two"}, omit: []string{"jobs", "web", "cluster", "logging", "crontabs"},
 		intro: "Besides these keys, a file can have [`jobs`](#jobs) and the sections below. Any file can have `include`, `defaults`, `jobs`, `dags`, `limits` and `project`. Several files can set `dataDir` to the same path, and any other key can appear in only one file."},
 	{title: "Jobs", path: "jobs", skip: map[string]string{
-		"schedule": "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
-	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "`jobs` maps the name of each job to its keys, or is a list of jobs that each have the key `name`. All job keys except `name`, `forEach`, `renamedFrom`, `command`, `script`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
+		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
+		"onFailure.notify": "A report is sent for each failed attempt, including the last one",
+	}, examples: jobExamples, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "`jobs` maps the name of each job to its keys, or is a list of jobs that each have the key `name`. All job keys except `name`, `forEach`, `renamedFrom`, `command`, `script`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, prefix: "notify.", plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
 		intro: "`notify` takes a URL, a [secret](configuration.md#secrets) that contains a URL, a list of these, or a mapping with the keys below. A receiver that needs only its URL can be written as that URL or secret, as in `notify: {webhook: URL}`. Templates are [Jinja2](receivers.md#templates-and-variables)."},
 	{title: "web", path: "web", prefix: "web.", omit: []string{"tokens.value", "tokens.fromFile", "tokens.fromEnvVar"}},
