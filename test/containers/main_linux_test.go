@@ -83,6 +83,7 @@ func runSuite(t *testing.T, e *engine) {
 			"broken stream":      testBrokenStream,
 			"upgrade":            testUpgrade,
 			"replaced container": testReplacedAgentContainer,
+			"recipe":             testComposeRecipe,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

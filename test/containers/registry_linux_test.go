@@ -115,7 +115,7 @@ func rootFiles(tb testing.TB, shell string) []byte {
 		require.NoError(tb, w.WriteHeader(&tar.Header{Name: name, Mode: 0o755, Size: int64(len(content))}))
 		w.Write(content)
 	}
-	for name := range strings.FieldsSeq("cat dd echo env false head id setsid sleep tail touch yes") {
+	for name := range strings.FieldsSeq("cat dd echo env false find head id mv rm setsid sleep tail touch yes") {
 		require.NoError(tb, w.WriteHeader(&tar.Header{Name: "bin/" + name, Typeflag: tar.TypeSymlink, Linkname: "busybox"}))
 	}
 	require.NoError(tb, w.Close())

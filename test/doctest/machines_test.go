@@ -26,7 +26,7 @@ const prelude = `
 exec 3>&1 1>&2
 trap 'if [ -n "$YACRON2_HTTP_ADDR" ]; then echo "$YACRON2_HTTP_ADDR" >"$ROOT/address"; fi' EXIT # for the later blocks
 ssh() (cd "$ROOT/$1"; shift; eval "$*")
-scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
+scp() { cp $(echo "$*" | sed "s|\([a-z0-9-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
 	case "$*" in validate | "next -"[nj]* | "job try "[a-z]*) set -- "$@" -config-dir etc/yacron2.d ;; esac

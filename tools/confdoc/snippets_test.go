@@ -139,8 +139,10 @@ func TestSnippets(t *testing.T) {
 func write(t *testing.T, s snippet) string {
 	t.Helper()
 	for _, path := range s.needs {
-		testutil.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-		testutil.Must(t, os.WriteFile(path, []byte("#!/bin/sh\n"), 0o600))
+		local := strings.TrimPrefix(path, "/") // An absolute path is moved into the test's directory.
+		s.text = strings.ReplaceAll(s.text, path, local)
+		testutil.Must(t, os.MkdirAll(filepath.Dir(local), 0o700))
+		testutil.Must(t, os.WriteFile(local, []byte("#!/bin/sh\n"), 0o600))
 	}
 	if err := os.WriteFile(s.name(), []byte(machineFiles.Replace(s.text)), 0o600); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -38,6 +39,12 @@ func New(tb testing.TB, respond func(w http.ResponseWriter, n int)) *Server {
 	tb.Cleanup(server.Close)
 	s.URL = server.URL
 	return s
+}
+
+// NewNtfy starts a server that accepts messages as ntfy does, and returns the URL of a topic for the key notify.
+func NewNtfy(tb testing.TB) (s *Server, url string) {
+	s = New(tb, func(w http.ResponseWriter, _ int) { _, _ = io.WriteString(w, "{}") })
+	return s, "ntfy://" + strings.TrimPrefix(s.URL, "http://") + "/jobs?disabletls=yes"
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
