@@ -18,8 +18,8 @@ type Input struct {
 	Absence map[Holder]Time
 	// OutvotedUntil is the last time at which nodes with different job definitions controlled the cluster.
 	OutvotedUntil Time
-	// LeaseToken is the fencing token of the lease, or 0 without a lease backend. Runs have got that number from earlier
-	// versions, so no grant may have a lower one.
+	// LeaseToken is the fencing token of the lease, or 0 without a lease backend. Versions before 0.13 passed this number to
+	// runs as their fencing token, so a grant must not get a lower token.
 	LeaseToken uint64
 	// Facts holds the pauses and records of each job that may start in this plan.
 	Facts map[JobID]JobFacts

@@ -72,7 +72,8 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 	p.state.LastFailure.setWithin(p.chain, w.Job, at)
 }
 
-// isLatestResult reports whether the history lacks a newer run with a different result than that of some ended work.
+// isLatestResult reports whether work that has just ended determines the job's latest result. It does not if it is a trial, or
+// if the history contains a newer run with a different result.
 func (p *planner) isLatestResult(r *Round, w *Work, j *Job) bool {
 	if IsTrial(w.Request) {
 		return false

@@ -55,7 +55,8 @@ func (l *LatestResult) outranks(r *Record) bool {
 	return cmp.Or(r.Firing, r.began()) < l.firing || isOlderAttempt || repeatsSettledFiring || r.began() < l.plainRun
 }
 
-// began returns when a run started. If that is not known, a firing may have waited until its end was recorded.
+// began returns when a run started. If the start of a firing is not known, it returns the end, which is the latest possible
+// start.
 func (r *Record) began() Time {
 	if r.Firing == 0 && r.Result == Lost {
 		return r.Started

@@ -88,7 +88,7 @@ type Lease struct {
 	WrongClock   bool
 }
 
-// HasForgotten reports whether the store has given up a different node, or does not know it.
+// HasForgotten reports whether a node other than this one has expired from the store, or has never been in it.
 func (l *Lease) HasForgotten(node string) bool {
 	isKnown := slices.ContainsFunc(slices.Concat(l.Others, l.Silent, l.Stopped), func(c Candidate) bool { return c.NodeName == node })
 	return l.Fresh && !isKnown && (len(l.Candidates) > 0 || slices.Contains(l.Expired, node)) // Without candidates, the heartbeats may be unread.

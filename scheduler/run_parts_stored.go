@@ -44,7 +44,8 @@ func (s *supervisor) storeParts(active *activeRun) {
 	}
 	s.history.LocalKV.SetParts(active.record.ID, parts)
 	if followsCondition := parts.Current == history.CommandPart && active.process != nil; followsCondition {
-		// Without the condition's process in the record, the next agent searches for that of the command.
+		// Remove the condition's process from the record, so that the next agent searches for the command's process after a
+		// crash.
 		r := active.record
 		r.Process = nil
 		s.outcomes.logHistoryError(active.job, s.history.AddStarted(r))

@@ -49,8 +49,8 @@ func (w *problemWatcher) updateObservations(list health.List, now time.Time) {
 	w.observations = observations
 }
 
-// observationOf returns the observation of a listed problem. A result from the time of a silence stays silenced once a later
-// run has replaced it. mu is held.
+// observationOf returns the observation of a listed problem. If a job has failed during a silence and a later run has ended
+// that problem, the problem stays silenced after the silence has ended. mu is held.
 func (w *problemWatcher) observationOf(p *health.Problem, now time.Time) observation {
 	old := w.observations[p.Key]
 	o := observation{problem: p, since: w.firstSeen(p.Key, now), silencedUntil: old.silencedUntil, isCovered: p.Silenced}

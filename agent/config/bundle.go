@@ -122,7 +122,8 @@ func (r *fileReader) bundle(b *Bundle) (files []*file) {
 	return files
 }
 
-// bundledPath begins Source.Path of a file in a Bundle. No path on a disk does.
+// bundledPath is the prefix of Source.Path for a file in a Bundle. It contains a NUL byte, so it cannot match a path on a
+// disk.
 const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.

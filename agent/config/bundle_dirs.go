@@ -41,7 +41,7 @@ func (l *loader) openDirs(dirs []string) (*Bundle, []*file) {
 	return b, lists.Map(names, func(name string) *file { return l.files.openBundled(b, name, nil) })
 }
 
-// close ends the packing, so that the Bundle has only the files that were read.
+// close closes the directories of the Bundle. Afterwards, the Bundle provides only the files that have already been read.
 func (b *Bundle) close() {
 	for _, dir := range b.dirs {
 		_ = dir.Close() // Nothing was written.

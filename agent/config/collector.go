@@ -33,7 +33,7 @@ func (c *collector) must(n *tree.Node, key, be string) {
 	c.Fail(n.Pos, key, tree.Spell(n, lastKey(key))+" must be "+be+", not "+diag.Quote(n.Text), "")
 }
 
-// exceeded rejects the configuration for its size. What follows is not read.
+// exceeded reports, once, that the configuration is too large. The loader then stops reading it.
 func (c *collector) exceeded(src *tree.Source, message string) {
 	if !c.full {
 		c.full = true

@@ -55,7 +55,8 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *tree.Node) {
 	}
 }
 
-// refusesShortRetry reports a job's short key for retries among the entries that a DAG or a task passes on.
+// refusesShortRetry records an error, and returns true, if the entries that a DAG or a task passes on to its jobs contain the
+// key retries or retryDelay.
 func (c checker) refusesShortRetry(entries []tree.Entry) bool {
 	i := slices.IndexFunc(entries, func(e tree.Entry) bool { return e.Key == "retries" || e.Key == "retryDelay" })
 	if i >= 0 {

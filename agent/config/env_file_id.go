@@ -34,8 +34,8 @@ func idNamesOf(text string) (id idNames) {
 	return id
 }
 
-// writtenNames returns the values of jobspec.Implied.WrittenNames and LineNames for a job that has the file, and the
-// variables own in its key environment.
+// writtenNames returns the values of jobspec.Implied.WrittenNames and LineNames for a job that uses this file. own holds the
+// variables that the job sets with the key environment.
 func (f envFile) writtenNames(own []jobspec.EnvVar) (written, lines []string) {
 	isName := func(name string, v jobspec.EnvVar) bool { return name == v.Key }
 	if slices.EqualFunc(f.idNames.names, f.vars, isName) {

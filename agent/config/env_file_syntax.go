@@ -17,7 +17,7 @@ type envFile struct {
 	vars []jobspec.EnvVar
 	// skippedNames lists the variables that the skipped lines would set in a shell.
 	skippedNames []string
-	// idNames stands for vars in the job-set ID.
+	// idNames holds the names that the job-set ID uses instead of the names in vars.
 	idNames idNames
 	// outside is set if the file was found only in the working directory.
 	outside bool

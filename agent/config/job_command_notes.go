@@ -27,7 +27,8 @@ func (b *jobBuilder) noteBackground() {
 		"remove the &")
 }
 
-// forbidText names the policy Forbid as the value n has it.
+// forbidText returns the word by which a message refers to the policy Forbid. n is the value of overlap or concurrencyPolicy,
+// and the word matches the key that the file uses.
 func forbidText(n *tree.Node) string {
 	if n.IsShort() {
 		return "overlap"

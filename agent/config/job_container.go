@@ -104,7 +104,8 @@ func (b *jobBuilder) checkAnyContainer(key string) {
 	}
 }
 
-// refuseIn refuses a key that has an effect, because the job has the key place.
+// refuseIn records an error for a key that cannot be combined with the key place, which is container or image. It accepts the
+// key if hasEffect is false.
 func (b *jobBuilder) refuseIn(place, key string, hasEffect bool, hint string) {
 	n := b.all.Get(key)
 	if n == nil || n.Bad || !hasEffect {

@@ -366,7 +366,7 @@ func plural(list []string, one, many string) string {
 	return many
 }
 
-// spelledKey returns the writable key that a file of the given language spells name, or nil.
+// spelledKey returns the key of a mapping that is written as name in the given language, or nil. It also finds short keys.
 func (f *field) spelledKey(name string, d tree.Dialect) *field {
 	matches := func(k *field) bool { return k.spelled(d) == name }
 	if i := slices.IndexFunc(f.keys, matches); i >= 0 { // This common case needs no allocation.

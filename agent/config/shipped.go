@@ -91,7 +91,8 @@ func pathsIn(list *tree.Node) []*tree.Node {
 	return slices.DeleteFunc(slices.Clone(list.Elements()), func(item *tree.Node) bool { return item.Bad || item.Kind != tree.Scalar })
 }
 
-// ofItem is matching, with one result for all jobs that have the same path or pattern.
+// ofItem returns the files that a path or pattern names. It caches the result of the method matching, because many jobs can
+// name the same files.
 func (s *shipper) ofItem(job *tree.Source, item *tree.Node) ([]*jobfiles.File, error) {
 	return s.items.get(itemOf(job, item), func(shippedItem) ([]*jobfiles.File, error) {
 		return s.matching(job, item)

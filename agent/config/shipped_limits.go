@@ -38,7 +38,7 @@ func (t fileTotal) with(files ...sizedFile) fileTotal {
 	return t
 }
 
-// share returns the part of a limit that the files use up, for the limit that they are closer to.
+// share returns the fraction of MaxBundleSize or of MaxBundleFiles that the files use, whichever is larger.
 func (t fileTotal) share() float64 {
 	return max(float64(t.bytes)/MaxBundleSize, float64(t.count)/MaxBundleFiles)
 }

@@ -59,7 +59,8 @@ func shortMapping(key string, value *tree.Node) *tree.Node {
 	return out
 }
 
-// isBareValue reports whether a list or a mapping that is written for f is the value of f.bare.
+// isBareValue reports whether n, a list or a mapping that is written for f, is short for a mapping with the single key f.bare.
+// For example, "slack: {fromFile: F}" is short for "slack: {url: {fromFile: F}}".
 func isBareValue(n *tree.Node, f *field) bool {
 	if n.Kind == tree.List {
 		return f.bare.kind == listKind

@@ -41,8 +41,8 @@ func (e *evaluator) lastingBacklog() *Outstanding {
 	return o
 }
 
-// runsBehindSchedule returns the newest scheduled runs, oldest first, as far as each of them has left a backlog. A job that
-// skips firings has no such runs.
+// runsBehindSchedule returns the latest series of scheduled runs that each ended after the next firing was due, oldest first.
+// The firings must be consecutive, so a skipped firing ends the series.
 func (e *evaluator) runsBehindSchedule() (runs []*history.Run) {
 	for _, run := range slices.Backward(e.Firings.Ended) {
 		if run.Firing.IsZero() || run.IsBackfill() {

@@ -57,7 +57,8 @@ func (e *evaluator) addReportedBacklog(p *Place) {
 	e.results.Backlogs = append(e.results.Backlogs, Backlog{p.Name, work})
 }
 
-// hasSucceededSince reports whether a host has a success that overtakes a firing, or a start without a firing.
+// hasSucceededSince reports whether the job has succeeded on a host in a run that was due after the given time. A run without
+// a firing counts from its start. Backfills and trials do not count.
 func (e *evaluator) hasSucceededSince(host string, at time.Time) bool {
 	return slices.ContainsFunc(e.Runs, func(run *history.Run) bool {
 		return run.Node == host && succeeded(run) && !run.IsBackfill() && !run.Trial && cmp.Or(run.Firing, run.StartedAt).After(at)

@@ -26,7 +26,7 @@ type Miss struct {
 // entry of the host's newest failure, or nil.
 func (e *evaluator) addMiss(open []*ledger.Entry, failure *ledger.Entry) {
 	missed := slices.DeleteFunc(slices.Clone(open), func(entry *ledger.Entry) bool {
-		// The failure that halts a job includes the firings that it has kept from running.
+		// Firings that onlyIfLastSucceeded has skipped are reported with the failure that caused the skips, not as misses.
 		return entry.Failure != nil || failure != nil && entry.Miss.Code == scheduler.CodeLastFailed && len(e.Definition.After) == 0
 	})
 	if len(missed) == 0 {

@@ -65,7 +65,7 @@ func (s subject) firingReports(yield func(host string, report *FiringReport) boo
 	}
 }
 
-// notedSkips is after how many skipped firings in a row status mentions a job.
+// notedSkips is the number of consecutive skipped firings after which status mentions a job.
 const notedSkips = 10
 
 // SkipStreak describes the firings that a job's condition has skipped since the last success. Its JSON form is stored.
@@ -171,7 +171,7 @@ type Notice struct {
 	Reason string
 }
 
-// Notices returns the notices of a node, which is as in Undone.
+// Notices returns the notices of a node. node is a key of the map that Undone returns.
 func (v Verdict) Notices(node string) (notices []Notice) {
 	for _, c := range v.conditions {
 		if !c.noticeAt.IsZero() && v.subject.hostOf(c.Node) == node {

@@ -104,7 +104,7 @@ func (p *Problem) EndTitle(ending Ending) string {
 		return "A newer alert has replaced the alert about " + p.foldedTopic()
 	}
 	if (p.Code == api.CodeInterrupted || p.Code == api.CodeCleanup) && ending == EndSucceeded {
-		// The success may be older than the problem.
+		// The title must not say that the job has succeeded, because the last success may be older than this problem.
 		ending = ""
 	}
 	if p.Job == "" && p.isFolded() { // The hosts and jobs may have recovered for different reasons.

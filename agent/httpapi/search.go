@@ -60,7 +60,7 @@ func (h *runRoutes) searchLines(w response, r *http.Request) error {
 	return w.json(api.SearchResult{Found: apiFound(found.Lines), More: found.HasMore, Omissions: found.Omissions})
 }
 
-// apiFound never returns nil.
+// apiFound converts the lines that a search has found. The result is never nil, so that JSON shows an empty list.
 func apiFound(found []peer.Found) []api.FoundLine {
 	lines := make([]api.FoundLine, len(found))
 	for i, f := range found {

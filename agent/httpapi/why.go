@@ -98,7 +98,8 @@ func (h *jobRoutes) firingRecords(r *http.Request, job scheduler.JobStatus, at t
 	return why, nil
 }
 
-// deciderOf returns the job with the host whose decisions an answer shows.
+// deciderOf returns job with Host set to the node that the request asks about, if that is a different node. The response then
+// shows the decisions of that node.
 func deciderOf(why *api.Why, job scheduler.JobStatus) scheduler.JobStatus {
 	if why.OnNode != "" && why.OnNode != why.Node {
 		job.Host = why.OnNode

@@ -111,8 +111,8 @@ func firingsOf(r history.Record) (first, last time.Time) {
 	return cmp.Or(r.Missed.Oldest(), r.Time()), cmp.Or(r.Missed.Firing, r.Time())
 }
 
-// addOlderRecords puts the runs and misses that why lacks before those that it has. It omits polls, because why already has
-// the polls of the firings without a result.
+// addOlderRecords prepends the runs and misses among the records to the lists of the response, unless they are already listed.
+// It omits polls, because the response already contains the polls of the firings without a result.
 func addOlderRecords(why *api.Why, records []history.Record) {
 	var runs []api.Run
 	var misses []api.Missed

@@ -47,9 +47,9 @@ func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus
 // jobLedger finds the ledger's entries for the firings of one job.
 type jobLedger struct {
 	job string
-	// current has the entries on which the job's health is based. They can reach back further than all.
+	// current has the entries on which the job's health is based. They can be older than the entries in the field all.
 	current []*ledger.Entry
-	// all can be trusted for the firings from completeFrom on.
+	// all is the ledger of the loaded records. It is complete only for the firings from completeFrom on.
 	all          *ledger.Ledger
 	completeFrom time.Time
 }

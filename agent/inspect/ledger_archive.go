@@ -159,7 +159,7 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	if err != nil {
 		return nil
 	}
-	// The mark may list firings whose records are out of reach.
+	// The period begins early enough to cover all firings that the mark lists, even if their records were not loaded.
 	c.Period = history.Span{First: timing.Earlier(o.from, cmp.Or(c.Mark.Oldest(), o.from)), Last: cut.Add(-time.Nanosecond)}
 	if earlier != nil {
 		c.Period.First, c.EarlierProblems = o.from, earlier.problems

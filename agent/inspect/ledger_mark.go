@@ -30,8 +30,8 @@ const (
 	markStep = 24 * time.Hour
 )
 
-// storedMark is the stored form of a mark. Version 0.12 reads only Oldest, and drops Listing. All firings since Oldest then
-// count, which hides nothing.
+// storedMark is the stored form of a mark. Version 0.12 reads only Oldest, and drops Listing. All firings since Oldest are
+// then judged by their records, so the loss of Listing does not hide a problem.
 type storedMark struct {
 	Oldest  time.Time `json:"from"`
 	Listing string    `json:"mark,omitempty"` // the ledger.Mark as JSON, if it lists a firing
@@ -177,7 +177,8 @@ func (s *snapshot) markToStore(members []*jobspec.Job) (next ledger.Mark, isDue 
 	if horizon := s.horizonOf(src); !horizon.IsZero() {
 		step = min(step, s.now.Sub(horizon)/2)
 	}
-	// The records show the later problems of an outage, until the mark has fallen behind by a step.
+	// Only the first problem of an outage causes a write at once. Later problems can be read from the records, so they wait
+	// until the stored mark is more than step behind.
 	hasChanged := next.Count() < old.Count() || next.Count() > 0 && old.Count() == 0
 	isMissing := old.IsInherited || slices.ContainsFunc(members, func(job *jobspec.Job) bool { return !hasMark(job) })
 	return next, !next.IsZero() && (isMissing || hasChanged || next.From.Sub(old.From) > step)

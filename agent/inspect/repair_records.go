@@ -55,7 +55,7 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 	return cmp.Or(errs...)
 }
 
-// addSilentRuns sets repair.Chain.Silent.
+// addSilentRuns adds the unfinished runs on unreachable nodes to repair.Chain.Silent.
 func (r *repairInquiry) addSilentRuns(c plannedChain) {
 	for _, j := range c.Jobs {
 		for _, run := range j.Runs {

@@ -151,7 +151,8 @@ func (s *lineSearch) runs() iter.Seq2[*history.Run, error] {
 	}
 }
 
-// selector returns the test of a job's present name. A removed job has no labels.
+// selector returns a function that reports whether the query selects a job, given the job's present name. A removed job has no
+// labels, so only a name or a pattern can select it.
 func (s *lineSearch) selector() func(job string) bool {
 	selection := jobset.Selection{Patterns: s.query.Patterns, Labels: s.query.Labels}
 	labels := map[string]map[string]string{}

@@ -131,7 +131,7 @@ func (c *column) widen(rows [][]string, isFitted bool) {
 	}
 }
 
-// spare returns how many characters it saves to cut a column to a width.
+// spare returns the number of characters that are saved by cutting the column to a width.
 func (c *column) spare(width int) int {
 	if !c.mayBeCut() {
 		return 0
@@ -139,8 +139,8 @@ func (c *column) spare(width int) int {
 	return max(0, c.width-width)
 }
 
-// excess returns by how many characters the table is wider than the terminal, and how many of them it saves to cut the
-// columns to a width.
+// excess returns the number of characters by which the table is wider than the terminal, and the number that is saved by
+// cutting all columns to a width.
 func (t *Table) excess(width int) (excess, spare int) {
 	excess = len(columnGap)*(len(t.columns)-1) - t.Style.width
 	for _, c := range t.columns {

@@ -72,8 +72,8 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *base.Command) {
 	}
 }
 
-// forEach returns an action that calls change for each pattern, and with the pattern "" for each name of a job, which is
-// then in c.Job. jobs describes the name or the pattern.
+// forEach returns an action that calls change once for each name or pattern on the command line. For the name of a job, the
+// parameter pattern is "", and c.Job holds the name. The parameter jobs describes the selected jobs for messages.
 func (t *pauseTarget) forEach(c *base.Command, change func(ctx context.Context, pattern, jobs string) error) base.Action {
 	return func(ctx context.Context) error {
 		switch {

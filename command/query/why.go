@@ -107,7 +107,8 @@ func resultOfRun(run api.Run) api.FiringResult {
 	}
 }
 
-// chooseLead takes the result for which the job is failing, or else the latest result.
+// chooseLead divides the results into x.lead and x.others. The lead is the result whose run has made the job failing, or else
+// the latest result.
 func (x *explanation) chooseLead(results []api.FiringResult) {
 	if len(results) == 0 {
 		return

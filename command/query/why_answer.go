@@ -43,7 +43,7 @@ func (x *explanation) print(e base.Env, isVerbose bool) {
 	}
 }
 
-// on names a node, unless the agent is alone.
+// on returns " on NODE" for use in a sentence, or "" if the agent is not in a cluster.
 func (x *explanation) on(node string) string {
 	return render.If(!x.isAlone, render.Prefixed(" on ", node))
 }

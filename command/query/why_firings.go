@@ -35,7 +35,7 @@ func (x *explanation) printOthers(e base.Env) {
 	}
 }
 
-// rowOf returns the row of equal results, which are sorted newest first.
+// rowOf returns one row for consecutive results that have the same description. They must be sorted newest first.
 func (x *explanation) rowOf(same []api.FiringResult) []string {
 	newest := same[0]
 	newest.First, newest.Count = newest.Last, 1

@@ -72,7 +72,7 @@ func (s *Overall) headline() string {
 	return "The agent is in trouble."
 }
 
-// summaryRows returns the labels and values above the list of jobs. The address stands for an agent without a name.
+// summaryRows returns the labels and values above the list of jobs. If the agent has no name, the rows show its address.
 func (s *Overall) summaryRows(address string, now time.Time) [][2]string {
 	var rows [][2]string
 	if !s.isAlone {
@@ -171,8 +171,8 @@ func memberSummary(m view.Member) string {
 	return m.Name() + render.If(!m.Agrees(), " ("+m.Status+")")
 }
 
-// entriesOf returns the entries for some items. If there are too many, jobs with the same error share an entry. The entries
-// of a job's other errors do not count, so that they displace no job.
+// entriesOf returns the entries for some items. If there are more than render.ListedItems, jobs with the same error share an
+// entry. The further errors of a job get entries that do not count toward that limit, so that they cannot hide other jobs.
 func entriesOf(state string, c base.Colour, items []statusItem) (entries []jobEntry) {
 	groups := lists.Map(items, func(n statusItem) []statusItem { return []statusItem{n} })
 	if len(items) > render.ListedItems {

@@ -34,8 +34,8 @@ func (s Selection) Matches(name string, labels map[string]string) bool {
 	return (len(s.Patterns) == 0 || slices.ContainsFunc(s.Patterns, matches)) && HasLabels(labels, s.Labels)
 }
 
-// PreferNames returns a selection in which a pattern that is also the name of a job selects only that job. Otherwise
-// nothing could start a job with * in its name alone. A selection with labels is returned unchanged.
+// PreferNames returns a selection in which a pattern that is also the name of a job selects only that job. Otherwise a job
+// named "rep*" could not be started without also starting "report". A selection with labels is returned unchanged.
 func (s Selection) PreferNames(isJob func(name string) bool) Selection {
 	if len(s.Labels) == 0 {
 		s.names = slices.DeleteFunc(slices.Clone(s.Patterns), func(text string) bool { return !IsPattern(text) || !isJob(text) })

@@ -30,8 +30,9 @@ func CheckWriters(path string) error {
 	return nil
 }
 
-// OpenOwn opens a file that only this program writes. It is CheckWriters and os.Open, except that it accepts a file of
-// this account that others cannot write to in any directory. Other accounts can delete such a file, but cannot forge it.
+// OpenOwn opens a file that only this program writes. It checks the file as CheckWriters does, but ignores the permissions of
+// the directory if this account owns the file and others cannot write to it. Other accounts can then delete the file, but
+// cannot forge it.
 func OpenOwn(path string) (*os.File, error) {
 	f, err := os.Open(path)
 	if err != nil {

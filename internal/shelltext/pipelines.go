@@ -130,7 +130,8 @@ var (
 // relay passes its input on, and reads the rest of it if the next part has exited. The part before it cannot get SIGPIPE.
 const relay = " { command -p cat || command -p cat >/dev/null; } | "
 
-// excuseWriters returns the insertions that keep the options from affecting the pipelines whose reader decides.
+// excuseWriters returns the insertions that make the shell ignore failed writers in the pipelines for which readerDecides is
+// true, such as "yes | head".
 func (s *script) excuseWriters(o Options) (insertions []insertion) {
 	if s.judgesPipelines {
 		return nil

@@ -29,7 +29,8 @@ type Alarm struct {
 	Schedule    uint64    `json:"schedule,omitempty"`
 	// Failures is how many runs in a row had failed at Since, for the check that counts them.
 	Failures int `json:"failures,omitempty"`
-	// Mark lists the undone firings of a job with onMissed: run-all, for the check that keeps them.
+	// Mark is a ledger.Mark as JSON, which lists the undone firings of a job with onMissed: run-all. Only the alarm that
+	// stores the mark has this field.
 	Mark string `json:"mark,omitempty"`
 
 	Problem  string `json:"problem,omitempty"` // identifies the newest problem; "" if there was none
@@ -149,7 +150,8 @@ func (s *Alarms) Set(alarms ...Alarm) {
 	})
 }
 
-// succeeding returns an alarm as the next record of its check; mu is held.
+// succeeding prepares an alarm to replace the stored alarm of the same check, with the next revision and the current time. mu
+// is held.
 func (s *Alarms) succeeding(a Alarm) Alarm {
 	a.Job = string(s.Names().ID(a.Job))
 	a.Revision = 1

@@ -14,7 +14,7 @@ import (
 // so every file gets it.
 const readOnly = 0o555
 
-// filesDir is the directory behind a gate.
+// filesDir is the name of the directory inside a gate that contains the job's files.
 const filesDir = "files"
 
 // Copy is a Set on the disk.

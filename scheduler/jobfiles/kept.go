@@ -36,7 +36,8 @@ func (c *Copies) Kept() (all []Kept) {
 // discard removes a gate that no run uses, or keeps it if it contains foreign files. disk is held.
 func (c *Copies) discard(g *gate) {
 	if foreign := g.discard(); foreign != nil {
-		// Without the new name, the next agent reports the gate only after the runs of this agent have ended.
+		// The new name lets the next agent report the gate at once. If the rename fails, that agent reports the gate only
+		// after the runs of this agent have ended.
 		_ = os.Rename(g.path+inventoryEnding, g.path+keptEnding)
 		c.mu.Lock()
 		defer c.mu.Unlock()

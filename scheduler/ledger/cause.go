@@ -188,7 +188,8 @@ func (c *Chain) readSkip(e *Entry, r *Round, skip *outcome.Skip) {
 	}
 }
 
-// wasHalted reports whether onlyIfLastSucceeded has skipped a firing of a chain whose every firing counts.
+// wasHalted reports whether onlyIfLastSucceeded has skipped a firing of a chain with onMissed: run-all. Such a firing is
+// undone.
 func (c *Chain) wasHalted(s *outcome.Skip) bool {
 	return s.Code == outcome.CodeLastFailed && c.Jobs[0].OnMissed == jobspec.MissedRunAll
 }

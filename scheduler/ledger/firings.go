@@ -148,7 +148,8 @@ func (c *Chain) candidates() []Firings {
 			s.divide(within, cuts, add)
 			continue
 		}
-		// The records show which firings the mark means, as far as they still exist.
+		// A range stores only its two ends and a count. The firings between the ends are taken from the records, if they still
+		// exist.
 		isExplained := i >= recorded && (!contains(within, r.First) || !contains(within, r.Last) || hasFiringsInside(found, r.Span))
 		add(single(r.First))
 		add(single(r.Last))

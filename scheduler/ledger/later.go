@@ -85,7 +85,8 @@ func (c *Chain) laterSuccess(e *Entry) *history.Run {
 	return nil
 }
 
-// standsIn reports whether a run without a firing had the own values of a firing. last is as in HasOwnValues.
+// standsIn reports whether a run without a firing can replace a firing's run, because it used that firing's own values. last
+// is the firing's previous run that was not a trial, or nil.
 func (j *Job) standsIn(run, last *history.Run) bool {
 	return !run.Trial && j.hasOwnValues(run.Values, last)
 }

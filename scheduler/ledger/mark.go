@@ -15,7 +15,8 @@ const MaxRanges = 32
 // Mark says which firings of a chain with onMissed: run-all remain a problem although later firings succeed. With it, the
 // ledger need not read the whole history, and a problem outlasts its records. Its JSON form is stored.
 type Mark struct {
-	// From is the time from which the records decide. It applies to the firings that were due or repeated since.
+	// From is the time up to which the mark summarises the history. The firings that were due or repeated since then are
+	// judged by their records.
 	From time.Time `json:"from"`
 	// Problems lists the firings that were a problem when the mark was made, oldest first. A listed firing without a record is
 	// unknown.
@@ -51,7 +52,7 @@ func (m Mark) Count() (n int64) {
 	return n
 }
 
-// Union returns a mark by which all firings count that count by either mark.
+// Union merges two marks. The result has the earlier From, and the Problems of both marks.
 func (m Mark) Union(other Mark) Mark {
 	if m.IsZero() {
 		return other
@@ -80,8 +81,8 @@ func (m Mark) counts(e *Entry, firing time.Time) bool {
 	return !m.IsZero() && (!e.Since().Before(m.From) || m.lists(firing))
 }
 
-// markLostRecords handles a round that the mark lists, although none of its records shows why. The jobs that were due and have
-// no record are then unaccounted.
+// markLostRecords handles a round that the mark lists as a problem, but whose records no longer show a problem or a repair,
+// for example because retention has deleted them. It sets the cause Unaccounted for the jobs that were due and have no record.
 func (c *Chain) markLostRecords(r *Round) {
 	isExplained := func(e *Entry) bool {
 		if e.Cause == Succeeded { // A repeat or a retry has settled the firing.

@@ -39,7 +39,7 @@ func (m *message) bodyWithin(limit int) string { return m.report.shortener("", m
 // title returns the subject, shortened for the title of a message.
 func (m *message) title() string { return first(m.subject, maxTitle) }
 
-// within returns a text of at most limit bytes. It consists of what format makes of the shortened body, and the link.
+// within returns the formatted body, followed by the link. It shortens the body until the result has at most limit bytes.
 func (m *message) within(limit int, format func(body string) string) string {
 	link := ""
 	if m.report.URL != "" && len(m.report.URL) < limit/4 { // a long job name can fill the message

@@ -49,8 +49,10 @@ const (
 	FailedLinePrefix = "\n" + failedLineKey
 	failedLineKey    = "YACRON2_FAILED_LINE="
 
-	// tellLine writes only if the main shell is about to exit, and not for a line of a sourced file. It uses a function, because
-	// a bash that stands in has no LINENO. It removes its trap, because a trap for EXIT may fail too.
+	// tellLine sets a trap that writes the number of the failed line to the file in OutputVariable. The trap writes only if
+	// the main shell is about to exit, and not for a line of a sourced file. It uses a function, because LINENO is not
+	// available if bash stands in for /bin/sh. It then removes itself, so that a failure in a trap for EXIT does not replace
+	// the number.
 	tellLine = `yacron2_tell() { [[ $- = *e* && $BASH_SUBSHELL = 0 && ${BASH_SOURCE[1]-$BASH_SOURCE} = "$BASH_SOURCE" ]] && ` +
 		`builtin printf '\n` + failedLineKey + `%d\n' "$BASH_LINENO" >>"${` + OutputVariable + `-}"; }; ` +
 		`trap '{ yacron2_tell && trap - ERR; } 2>/dev/null' ERR; `

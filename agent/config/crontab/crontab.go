@@ -185,7 +185,8 @@ func (r *reader) fail(at tree.Pos, message, hint string) {
 	r.problems = append(r.problems, diag.ErrorAt(at, message, hint))
 }
 
-// noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
+// noCommand reports an entry without a command. Debian's cron accepts such an entry, so there it causes only a warning,
+// because an error would reject the whole file.
 func (r *reader) noCommand(at tree.Pos, hint string) {
 	if r.Kind == ConfigFile || r.cronie() {
 		r.fail(at, "this entry has no command", hint)

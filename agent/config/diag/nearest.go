@@ -6,9 +6,8 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// Nearest returns the candidate that most resembles a word, or "" if none is near:
-// the same letters in another case or with other separators, few typing errors, or
-// one cut off.
+// Nearest returns the candidate that most resembles a word, or "" if none is similar enough. Two words are similar if they
+// differ only in case, in separators or by a few typing errors, or if one is a truncated form of the other.
 func Nearest(word string, candidates []string) string {
 	plain := PlainWord(word)
 	if len(plain) > 100 {

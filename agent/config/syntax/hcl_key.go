@@ -49,7 +49,7 @@ var anyValue = &HCLKey{Form: AnyForm}
 func (k *HCLKey) listElem() *HCLKey { return cmp.Or(k.Item, anyValue) }
 func (k *HCLKey) compound() *HCLKey { return cmp.Or(k.Compound, k) }
 
-// spelledKey returns the key of a mapping that a file of the given language spells name, or nil.
+// spelledKey returns the key of a mapping that is written as name in the given language, or nil.
 func (k *HCLKey) spelledKey(name string, d tree.Dialect) *HCLKey {
 	for _, key := range k.Keys {
 		if d == tree.HCL && key.HCLName == name || d == tree.YAML && key.Name == name {
