@@ -27,10 +27,16 @@ const host = "web1"
 
 // newHost follows install.md on a machine on which the program is already installed.
 func newHost(t *testing.T, binary string) *machines {
+	m := newStoppedHost(t, binary)
+	m.follow(host, readSection(t, "install.md", "2. Start the agent")...)
+	return m
+}
+
+// newStoppedHost is like newHost, but does not start the agent.
+func newStoppedHost(t *testing.T, binary string) *machines {
 	t.Parallel()
 	m := newMachines(t, binary, host)
 	m.agentOptions = []string{"-node-name", host}
-	m.follow(host, readSection(t, "install.md", "2. Start the agent")...)
 	return m
 }
 
@@ -138,7 +144,8 @@ func TestOpenTheDashboard(t *testing.T) {
 
 func TestUpgradeOneHost(t *testing.T) {
 	testutil.Long(t, "it builds the previous release")
-	m := newHost(t, testcluster.PreviousBinary(t))
+	m := newStoppedHost(t, testcluster.PreviousBinary(t))
+	m.start(host) // install.md shows the output of the current version.
 	m.unpackArchive(host)
 	m.follow(host, readSections(t, "upgrade.md", "1. Check the configuration with the new version", "3. Check the result")...)
 	client := m.client(host)
