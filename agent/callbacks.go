@@ -49,6 +49,8 @@ func (a *Agent) answerOrders(ctx context.Context, q peer.OrderQuery) []api.Order
 
 func (a *Agent) leftOrders() []health.Problem { return a.orders.Problems() }
 
+func (a *Agent) isOrdered(job string) bool { return a.orders.IsWorkingOn(job) }
+
 func (a *Agent) olderMembers() []string { return a.inspector.MembersBefore(version.Source) }
 
 func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }

@@ -170,6 +170,7 @@ func (a *Agent) inspectorConfig() inspect.Config {
 		Undelivered:  a.reports.Reporter.Undelivered,
 		WhyNoAlerts:  a.alarms.WhyNoAlerts,
 		LeftOrders:   a.leftOrders,
+		IsOrdered:    a.isOrdered,
 	}
 }
 

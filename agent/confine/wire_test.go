@@ -216,7 +216,8 @@ func TestRogueSendsEachReply(t *testing.T) {
 		return string(reply)
 	})
 	want := strings.Fields(`answer answer.activity answer.apply answer.apply.already_invalid answer.apply.disabled
-		answer.apply.error answer.apply.errors answer.apply.fetching answer.apply.job_set_id answer.apply.pending answer.apply.version answer.apply.warnings
+		answer.apply.error answer.apply.errors answer.apply.fetching answer.apply.job_set_id answer.apply.pending answer.apply.portable_id
+		answer.apply.version answer.apply.warnings
 		answer.archive answer.archive.cursor answer.archive.more answer.archive.offered answer.archive.records
 		answer.differences answer.found answer.load_failed answer.no_starts answer.orders answer.output answer.pause answer.round answer.sample answer.start
 		answer.tail answer.unsearched mergedPlanned mergedSilences output`)

@@ -51,6 +51,7 @@ type Config struct {
 	Undelivered  func() []report.Undelivered
 	WhyNoAlerts  func() string           // see alarm.Watcher.WhyNoAlerts
 	LeftOrders   func() []health.Problem // see order.Book.Problems
+	IsOrdered    func(job string) bool   // see order.Book.IsWorkingOn
 }
 
 // Local returns the parts of the Config that describe this node.

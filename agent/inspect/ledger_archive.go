@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
@@ -25,6 +26,9 @@ const (
 	// it can change without a new record in the recent history, and is rebuilt after pendingLife.
 	summaryLife = time.Hour
 	pendingLife = time.Minute
+	// Each run of an order makes the summary outdated. While an order works on the chain, the summary is therefore used for
+	// restFactor times as long as it took to make, so that the cost of a firing does not grow with the outage.
+	restFactor = 200
 )
 
 // outage summarizes the ledger of a chain for the firings in a period. It is never changed.
@@ -34,9 +38,11 @@ type outage struct {
 	problems  []ledger.Range   // see ledger.Chain.EarlierProblems
 	// known lists the recent records that affect the entries and that the entries already reflect. Any further record of that
 	// kind makes the outage outdated.
-	known   map[recordID]bool
-	basis   outageBasis
-	expires time.Time // by the monotonic clock
+	known      map[recordID]bool
+	basis      outageBasis
+	expires    time.Time // by the monotonic clock
+	rested     time.Time // see restFactor
+	isOutdated bool      // It extends an outage that was resting.
 }
 
 // outageBasis holds the facts other than records that an outage depends on. If one of them changes, the outage is rebuilt.
@@ -102,10 +108,15 @@ func (s *snapshot) withArchive(src chainSource, recent *ledger.Chain, horizon ti
 
 // currentOutage returns the cached outage of a chain, or nil if it is missing or outdated.
 func (s *snapshot) currentOutage(src chainSource, recent *ledger.Chain) *outage {
-	if o := s.outages.get(src.key()); o != nil && s.isCurrent(o, recent) {
+	if o := s.outages.get(src.key()); o != nil && (s.isCurrent(o, recent) || time.Now().Before(o.rested) && s.isOrdered(src)) {
 		return o
 	}
 	return nil
+}
+
+// isOrdered reports whether an order of this node is working on a chain.
+func (s *snapshot) isOrdered(src chainSource) bool {
+	return slices.ContainsFunc(src.members, func(job *scheduler.JobStatus) bool { return s.cfg.IsOrdered(job.Job.Name) })
 }
 
 // updateOutage returns an outage that reaches the horizon, or nil if the archive cannot be read.
@@ -130,7 +141,7 @@ func (s *snapshot) isCurrent(o *outage, recent *ledger.Chain) bool {
 			return false
 		}
 	}
-	return time.Now().Before(o.expires) && o.basis == s.basisOf(o, recent)
+	return !o.isOutdated && time.Now().Before(o.expires) && o.basis == s.basisOf(o, recent)
 }
 
 func (s *snapshot) basisOf(o *outage, c *ledger.Chain) outageBasis {
@@ -148,7 +159,7 @@ func (o *outage) has(matches func(ledger.Entry) bool) bool {
 // result extends that outage, and only the newer records are read.
 func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *outage, cut time.Time) *outage {
 	o, c := &outage{cut: cut, known: make(map[recordID]bool), expires: time.Now().Add(summaryLife)}, recent.Clone()
-	reach := func() time.Time { return ledger.Read(c).Reach() }
+	began, reach := time.Now(), func() time.Time { return ledger.Read(c).Reach() }
 	if earlier != nil {
 		reach = func() time.Time { return earlier.cut }
 	}
@@ -181,7 +192,10 @@ func (s *snapshot) summarize(src chainSource, recent *ledger.Chain, earlier *out
 	if mayGetRecords || o.has(func(e ledger.Entry) bool { return e.GoesOn() }) {
 		o.expires = timing.Earlier(o.expires, time.Now().Add(pendingLife))
 	}
-	o.basis = s.basisOf(o, recent)
+	o.basis, o.rested = s.basisOf(o, recent), time.Now().Add(restFactor*time.Since(began))
+	if earlier != nil {
+		o.rested, o.isOutdated = earlier.rested, !s.isCurrent(earlier, recent)
+	}
 	return o
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -30,10 +31,11 @@ var errArchiveBusy = errors.New("the archive cannot be read at present")
 // loader reads the archived records of some chains. Once it is set up, it is safe for concurrent use.
 type loader struct {
 	*snapshot
-	sources map[string]map[string]*recordSource // by job name and node
-	read    func(s archive.Subset, from, to time.Time) iter.Seq2[history.Record, error]
-	end     time.Time // see limitTo
-	limit   int       // the most records to read for one chain, or 0
+	sources         map[string]map[string]*recordSource // by job name and node
+	read            func(s archive.Subset, from, to time.Time) iter.Seq2[history.Record, error]
+	end             time.Time // see limitTo
+	limit           int       // the most records to read for one chain, or 0
+	skipsManualRuns bool      // see FiringQuery.IsFollowUp
 }
 
 // recordSource has the records that one node has made under one job name.
@@ -114,9 +116,17 @@ func (l *loader) limitTo(period history.Span) error {
 		return nil
 	}
 	l.end = period.Last.Add(time.Second)
-	late, err := l.cfg.Archive.LateRuns(period.First, l.end)
+	isOneFiring := period.First.Equal(period.Last)
+	var late []history.Record
+	var err error
+	if isOneFiring {
+		late, err = l.cfg.Archive.RunsOfFiring(slices.Collect(maps.Keys(l.sources)), period.First)
+	} else {
+		late, err = l.cfg.Archive.LateRuns(period.First, l.end)
+	}
 	for _, record := range late {
-		if !record.Time().Before(l.end) { // The others are read with the period.
+		isMisdated := isOneFiring && record.Time().Add(startsEarly).Before(period.First)
+		if isMisdated || !record.Time().Before(l.end) { // The others are read with the period.
 			source := l.source(record.Job(), record.Node())
 			source.late = append(source.late, record)
 		}
@@ -183,7 +193,7 @@ func (l *loader) adder(src chainSource, c *ledger.Chain) func(history.Record) {
 func (l *loader) endsSearch(record history.Record) bool {
 	switch run := record.Run; {
 	case run != nil && run.Outcome == history.Success && run.Trigger == string(scheduler.TriggerManual):
-		return run.Firing.IsZero()
+		return run.Firing.IsZero() || l.skipsManualRuns
 	case run != nil:
 		return run.Outcome != history.Success || !run.Firing.Before(l.end)
 	case record.Missed != nil:

@@ -170,6 +170,9 @@ func (s *snapshot) markToStore(members []*jobspec.Job) (next ledger.Mark, isDue 
 		return next, false
 	}
 	src := s.sourceOn(&status, "")
+	if s.isOrdered(src) { // Its ledger may be outdated; see restFactor.
+		return next, false
+	}
 	old := s.markOf(src)
 	next = s.nextMark(src, old)
 

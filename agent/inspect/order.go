@@ -66,6 +66,9 @@ type FiringQuery struct {
 	Host         string
 	Firing       time.Time
 	Lost, Paused bool
+	// IsFollowUp is set if the caller has just planned this firing or an earlier one. The plan then looks only in the recent
+	// history for a manual run that may have done the work, because the archive lists those among all earlier repairs.
+	IsFollowUp bool
 }
 
 // PlannedFiring is the plan for one firing.
@@ -95,7 +98,7 @@ func (in *Inspector) planFiring(ctx context.Context, q FiringQuery, withHealth b
 	if err != nil {
 		return planned, err
 	}
-	r.skipsHealth = !withHealth
+	r.skipsHealth, r.isFollowUp = !withHealth, q.IsFollowUp
 	r.addChain(r.membersOf(q.Job))
 	r.chains = slices.DeleteFunc(r.chains, func(c plannedChain) bool { return c.Host != q.Host })
 	plan, err := r.complete(ctx)

@@ -39,6 +39,7 @@ type repairInquiry struct {
 	coverage    archive.Coverage
 	isCaughtUp  bool
 	skipsHealth bool // see planFiring
+	isFollowUp  bool // see FiringQuery
 
 	chains []plannedChain
 }

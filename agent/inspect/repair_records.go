@@ -31,13 +31,16 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	records, period := r.newLoader(subsets), r.period()
+	records, period, lookBack := r.newLoader(subsets), r.period(), audit.LookBack
+	records.skipsManualRuns = r.isFollowUp
 	if r.Period != nil {
 		if err := records.limitTo(period); err != nil {
 			return err
 		}
 		if period.First.Before(period.Last) { // The audit will read the same records.
 			records.read = r.cfg.Archive.NewCache(ctx).Read
+		} else {
+			lookBack = 0 // limitTo has found all runs of the firing.
 		}
 	}
 	for _, c := range r.chains { // This precedes the records, which then include those that it has found.
@@ -49,7 +52,7 @@ func (r *repairInquiry) addRecords(ctx context.Context) error {
 	errs := make([]error, len(r.chains))
 	lists.OnAllCores(r.chains, func(i int, c plannedChain) {
 		if errs[i] = ctx.Err(); errs[i] == nil {
-			_, errs[i] = records.load(c.chainSource, &c.Chain.Chain, func() time.Time { return c.Period.First.Add(-audit.LookBack) })
+			_, errs[i] = records.load(c.chainSource, &c.Chain.Chain, func() time.Time { return c.Period.First.Add(-lookBack) })
 		}
 	})
 	return cmp.Or(errs...)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -88,12 +89,13 @@ type Book struct {
 	workers sync.WaitGroup
 
 	mu     sync.Mutex
-	orders []*order // oldest first
+	orders []*order           // oldest first
+	busy   map[*worker]string // the present name of the job on which each worker is working
 }
 
 // New returns a Book. It does nothing before Start.
 func New(cfg Config) *Book {
-	b := &Book{cfg: cfg}
+	b := &Book{cfg: cfg, busy: make(map[*worker]string)}
 	b.life, b.suspend = context.WithCancel(context.Background())
 	return b
 }
@@ -250,6 +252,13 @@ func (b *Book) stop(ctx context.Context, o *order, queues []*queue, by string) {
 		}
 	}
 	b.awaitStored(ctx)
+}
+
+// IsWorkingOn reports whether an order has begun the firings of a job, and has not ended them.
+func (b *Book) IsWorkingOn(job string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(b.busy)), job)
 }
 
 // record adds and stores some results. mu is held.

@@ -55,9 +55,10 @@ func (b *Book) carryOut(o *order) {
 // worker carries out the tasks of one queue.
 type worker struct {
 	*Book
-	order *order
-	queue *queue
-	turn  backfillTurn
+	order      *order
+	queue      *queue
+	turn       backfillTurn
+	hasPlanned bool // A plan has let one of the firings start; see inspect.FiringQuery.IsFollowUp.
 }
 
 func (w *worker) run() {
@@ -67,7 +68,11 @@ func (w *worker) run() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	q.interrupt, q.idle = interrupt, make(chan struct{})
-	defer func() { q.interrupt = nil; close(q.idle) }()
+	defer func() {
+		q.interrupt = nil
+		delete(w.busy, w)
+		close(q.idle)
+	}()
 
 	for q.isOpen() && ctx.Err() == nil {
 		t := &q.tasks[q.next]
@@ -165,7 +170,9 @@ func (a *attempt) findJob() outcome {
 	if err := a.cfg.Requests.Permit(&a.order.Author, &job); err != nil {
 		return halt(api.ResultLeft, err.Error())
 	}
-	a.job = job
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.job, a.busy[a.worker] = job, job.Job.Name
 	return outcome{}
 }
 

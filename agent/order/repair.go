@@ -39,7 +39,7 @@ func (r *repair) advance(ctx context.Context) outcome {
 		return halt(api.ResultLeft, r.causeOf(r.lastRun))
 	}
 	plan, err := r.cfg.Records.PlanFiring(ctx, inspect.FiringQuery{
-		Job: &r.job, Host: r.queue.host, Firing: r.Firing.Time, Lost: r.order.Lost, Paused: r.order.Paused,
+		Job: &r.job, Host: r.queue.host, Firing: r.Firing.Time, Lost: r.order.Lost, Paused: r.order.Paused, IsFollowUp: r.hasPlanned,
 	})
 	if err != nil {
 		return r.wait(err.Error())
@@ -107,6 +107,7 @@ func (r *repair) follow(ctx context.Context, w *api.RepairWork, round *ledger.Ro
 }
 
 func (r *repair) startWork(ctx context.Context, w *api.RepairWork) outcome {
+	r.hasPlanned = true
 	condition, _ := plans.ParseFingerprint(w.Firings[0].Fingerprint) // The plan has just made it.
 	start, err := r.start(ctx, peer.RunRequest{Job: w.Steps[0], With: w.Steps[1:], Again: true, Repair: &condition})
 	refusal, isRefused := errors.AsType[*Refusal](err)

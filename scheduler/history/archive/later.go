@@ -36,6 +36,25 @@ func (a *Archive) lateRunsInSteps(from, to time.Time, limit int) (runs []history
 	return runs, err
 }
 
+// RunsOfFiring returns the runs with some job names for one firing, whenever they are dated. Unlike LateRuns, it does not read
+// the runs of other jobs. Without a file it returns nothing.
+func (a *Archive) RunsOfFiring(jobs []string, firing time.Time) (runs []history.Record, err error) {
+	if !a.hasFile() {
+		return nil, nil
+	}
+	err = a.read(func(t *txn) error {
+		for _, job := range jobs {
+			for link := range t.from(bucketLinks, firingLink(job, firing), nil) {
+				if r, ok := t.load(link[len(link)-8:]); ok && r.Job() == job {
+					runs = append(runs, r.Record)
+				}
+			}
+		}
+		return nil
+	})
+	return runs, err
+}
+
 // linkStep is the runs of some consecutive firings.
 type linkStep struct {
 	numbers     map[uint64]bool
