@@ -28,7 +28,7 @@ func (b *backfill) advance(ctx context.Context) outcome {
 	}
 	switch {
 	case b.hasStarted:
-		return b.await(ctx)
+		return b.await()
 	case b.doubt != nil && b.order.Again: // Nothing would refuse a second start.
 		return b.wait("it is not known whether the job has started: " + b.doubt.Reason)
 	case b.waitsForTurn(b.job.Job.Name):
@@ -94,8 +94,9 @@ func (b *backfill) notStarted(code, reason string) outcome {
 }
 
 // await returns the outcome of the run that has started, once it has ended.
-func (b *backfill) await(ctx context.Context) outcome {
-	run := b.awaitRun(ctx, b.job.Job.Name, b.begun.RunID, b.begun.Node)
+func (b *backfill) await() outcome {
+	b.watched = runRef{b.job.Job.Name, b.begun.RunID, b.begun.Node}
+	run := b.find(b.watched)
 	switch {
 	case run == nil && b.begun.State == api.StartWaiting && b.entry().GoesOn():
 		b.deadline = time.Now().Add(patience)

@@ -19,6 +19,8 @@ const (
 	repairedAtOnce = 16
 	// patience is how long the agent may be unable to start a firing, or to tell what has become of it.
 	patience = 3 * time.Minute
+	// reloadTime is how long a reload may leave the jobs and their records in disagreement.
+	reloadTime = 2 * time.Second
 	// quietWait is how long a firing waits before the order shows why.
 	quietWait = 3 * time.Second
 )
@@ -118,6 +120,7 @@ type attempt struct {
 	obstacle     string    // why it is waiting
 	waitingSince time.Time
 	pause        time.Duration // before the next call of advance
+	watched      runRef        // the run whose end that call should wait for, if any
 }
 
 // carryOutTask calls the advance function of a task until that has an outcome. Before each call, it looks the job up again and
@@ -126,8 +129,12 @@ func (w *worker) carryOutTask(ctx context.Context, t *task) outcome {
 	a := &attempt{worker: w, task: t, deadline: time.Now().Add(patience)}
 	advance := a.advancer()
 	for {
-		out := a.findJob()
-		if out.Result == "" {
+		var out outcome
+		if name, exists := a.findJob(); !exists {
+			a.waitForReload("the job " + name + " no longer exists")
+		} else if err := a.cfg.Requests.Permit(&a.order.Author, &a.job); err != nil {
+			out = halt(api.ResultLeft, err.Error())
+		} else {
 			out = advance(ctx)
 		}
 		switch {
@@ -137,10 +144,9 @@ func (w *worker) carryOutTask(ctx context.Context, t *task) outcome {
 			return halt(api.ResultLeft, a.obstacle)
 		}
 		a.showObstacle()
-		if timing.Sleep(ctx, a.pause) != nil || ctx.Err() != nil {
+		if a.sleep(ctx) != nil {
 			return a.interruption()
 		}
-		a.pause = min(max(2*a.pause, 5*time.Millisecond), time.Second)
 	}
 }
 
@@ -157,23 +163,18 @@ func (a *attempt) advancer() func(context.Context) outcome {
 	return (&backfill{attempt: a}).advance
 }
 
-// findJob sets job. It returns an outcome if the job is gone, or if the author may no longer start it.
-func (a *attempt) findJob() outcome {
-	name := a.queue.job
+// findJob sets job, and returns the name that the order has for it.
+func (a *attempt) findJob() (name string, exists bool) {
+	name = a.queue.job
 	if a.work != nil && len(a.work.Steps) > 0 { // An edit may have moved the failed step to a different chain.
 		name = a.work.Steps[0]
 	}
-	job, exists := a.present(name)
-	if !exists {
-		return halt(api.ResultLeft, "the job "+name+" no longer exists")
+	if a.job, exists = a.present(name); exists {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.busy[a.worker] = a.job.Job.Name
 	}
-	if err := a.cfg.Requests.Permit(&a.order.Author, &job); err != nil {
-		return halt(api.ResultLeft, err.Error())
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.job, a.busy[a.worker] = job, job.Job.Name
-	return outcome{}
+	return name, exists
 }
 
 // present returns the job that had a name when the order was made.
@@ -199,6 +200,15 @@ func (a *attempt) progress() outcome {
 func (a *attempt) wait(obstacle string) outcome {
 	a.obstacle, a.waitingSince = obstacle, cmp.Or(a.waitingSince, time.Now())
 	return outcome{}
+}
+
+// waitForReload is like wait, but gives up after a moment. During a reload, a renamed job briefly seems to be gone, or to have
+// no records.
+func (a *attempt) waitForReload(obstacle string) outcome {
+	if a.obstacle != obstacle {
+		a.deadline = timing.Earlier(a.deadline, time.Now().Add(reloadTime))
+	}
+	return a.wait(obstacle)
 }
 
 // waitUnlessRefused returns the outcome for the error of a request.
@@ -231,31 +241,41 @@ func (a *attempt) start(ctx context.Context, q peer.RunRequest) (api.Start, erro
 		err = &Unconfirmed{start.Reason}
 	}
 	if err == nil && (start.RunID != "" || start.State != api.StartFailed) {
-		a.hasStarted, a.pause = true, 0
+		a.hasStarted, a.pause, a.watched = true, 0, runRef{q.Job, start.RunID, start.Node}
 		a.progress()
 	}
 	return start, err
 }
 
-// runWatch is how long awaitRun waits, before its caller checks again whether the run's node still answers.
+// runRef identifies a run by the present name of its job.
+type runRef struct{ job, id, node string }
+
+// find returns the record of a run, or nil if this node has none. The record of a run in progress has no outcome.
+func (a *attempt) find(ref runRef) *history.Run {
+	if run, isKnown := a.cfg.Records.FindRun(ref.job, ref.id, ref.node); isKnown {
+		return &run
+	}
+	return nil
+}
+
+// runWatch is how long sleep waits for a run, before the task checks again whether the run's node still answers.
 const runWatch = 10 * time.Second
 
-// awaitRun waits for the end of a run, which costs much less than a look at its round. It returns the run's record, which has no
-// outcome if the run is still in progress, or nil if this node has no record.
-func (a *attempt) awaitRun(ctx context.Context, job, id, node string) *history.Run {
-	for began := time.Now(); ; {
-		run, isKnown := a.cfg.Records.FindRun(job, id, node)
-		waited := time.Since(began)
-		switch {
-		case !isKnown:
-			return nil
-		case run.Outcome != "":
-			a.pause = 0
-			return &run
-		case waited > runWatch || timing.Sleep(ctx, max(waited/8, time.Millisecond)) != nil:
-			return &run
+// sleep waits until the next call of advance. While a watched run is in progress, it reads only that run's record, which costs
+// much less than a look at the round.
+func (a *attempt) sleep(ctx context.Context) error {
+	watched, began := a.watched, time.Now()
+	for a.watched = (runRef{}); watched.id != "" && time.Since(began) < runWatch; a.pause = 0 {
+		if run := a.find(watched); run == nil || run.Outcome != "" {
+			break
+		}
+		if err := timing.Sleep(ctx, max(time.Since(began)/8, time.Millisecond)); err != nil {
+			return err
 		}
 	}
+	err := timing.Sleep(ctx, a.pause)
+	a.pause = min(max(2*a.pause, 5*time.Millisecond), time.Second)
+	return cmp.Or(err, ctx.Err())
 }
 
 // isOwn reports whether the order has started a run. A node of version 0.12 does not store the key.

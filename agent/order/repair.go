@@ -31,7 +31,7 @@ type repair struct {
 
 func (r *repair) advance(ctx context.Context) outcome {
 	if r.last.RunID != "" {
-		if run := r.awaitRun(ctx, r.presentName(r.lastStep), r.last.RunID, r.last.Node); run != nil && run.Outcome != "" {
+		if run := r.find(runRef{r.presentName(r.lastStep), r.last.RunID, r.last.Node}); run != nil && run.Outcome != "" {
 			r.last, r.lastRun = api.Start{}, run
 		}
 	}
@@ -60,7 +60,7 @@ func (r *repair) judge(round *ledger.Round) outcome {
 		switch e := round.Of(r.presentName(name)); {
 		case e.Standing == ledger.Done:
 		case e.Standing == "":
-			return halt(api.ResultLeft, "an edit has removed "+name+" from the chain, or has changed where it runs")
+			return r.waitForReload("an edit has removed " + name + " from the chain, or has changed where it runs")
 		case e.Dismissal != nil:
 			return goOn(api.ResultLeft, "it was dismissed meanwhile")
 		case e.LaterSuccess != nil && e.Standing == ledger.NotNeeded:
@@ -68,7 +68,7 @@ func (r *repair) judge(round *ledger.Round) outcome {
 		case e.Cause == ledger.Absent && r.hasStarted:
 			return r.wait("the run has left no result so far")
 		case e.Cause == ledger.Absent:
-			return halt(api.ResultLeft, "this node no longer has a record of the firing")
+			return r.waitForReload("this node no longer has a record of the firing")
 		default:
 			return goOn(api.ResultLeft, e.Reason())
 		}
@@ -85,7 +85,7 @@ func (r *repair) follow(ctx context.Context, w *api.RepairWork, round *ledger.Ro
 	switch {
 	case w.State == api.RepairInProgress, w.State == api.RepairRepeating:
 		for _, e := range round.Select(func(e *ledger.Entry) bool { return e.Run != nil && e.Run.Outcome == "" }) {
-			r.awaitRun(ctx, e.Job.Name, e.Run.ID, e.Run.Node)
+			r.watched = runRef{e.Job.Name, e.Run.ID, e.Run.Node}
 		}
 		if r.last.State == api.StartWaiting && !round.Has(func(e *ledger.Entry) bool { return e.Run != nil && e.Run.ID == r.last.RunID }) {
 			r.deadline = time.Now().Add(patience)

@@ -2,9 +2,12 @@ package chaos
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -54,7 +57,9 @@ func (r *run) startRepairs() {
 	r.background.Go(func() {
 		turn := 0
 		r.every(3*time.Second, func() {
-			args := []string{"repair", judge.RepairedJob, "-auto-approve", "-from", from, fmt.Sprint("-lost=", r.isHealed())}
+			r.collectOrders()
+			isHealed := r.isHealed()
+			args := []string{"repair", judge.RepairedJob, "-auto-approve", "-detach", "-format=json", "-from", from, fmt.Sprint("-lost=", isHealed)}
 			ctx, cancel := context.WithTimeout(r.ctx, repairTime)
 			defer cancel()
 			var commands sync.WaitGroup
@@ -64,13 +69,40 @@ func (r *run) startRepairs() {
 			}
 			for i := 0; i < 2 && len(nodes) > 0; i++ {
 				turn++
-				cmd := exec.CommandContext(ctx, binary, args...)
-				cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+nodes[turn%len(nodes)].Client.Address())
-				commands.Go(func() { _ = cmd.Run() }) // The rules judge only what the job has done.
+				n, cmd := nodes[turn%len(nodes)], exec.CommandContext(ctx, binary, args...)
+				cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+n.Client.Address())
+				commands.Go(func() {
+					var report struct{ Order *api.Order }
+					output, _ := cmd.Output() // The node may be failing, or the plan may leave firings alone.
+					if json.Unmarshal(output, &report) == nil && report.Order != nil && !isHealed {
+						r.withEvidence(func(e *judge.Evidence) {
+							e.Orders = append(e.Orders, judge.Order{Host: r.setup.nodeOf(n.NodeName), Last: *report.Order})
+						})
+					}
+				})
 			}
 			commands.Wait()
 		})
 	})
+}
+
+// collectOrders asks the nodes about the orders whose end the checker has not seen yet.
+func (r *run) collectOrders() {
+	var orders []judge.Order
+	r.withEvidence(func(e *judge.Evidence) { orders = slices.Clone(e.Orders) })
+	for i, o := range orders {
+		nodes := r.operable([]string{o.Host})
+		if len(nodes) == 0 || o.IsGone || len(o.Last.Results) == o.Last.Total {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
+		answer, err := nodes[0].Client.Order(ctx, api.OrderQuery{ID: o.Last.ID})
+		cancel()
+		if o.IsGone = api.StatusOf(err) == http.StatusNotFound; err == nil {
+			o.Last = answer
+		}
+		r.withEvidence(func(e *judge.Evidence) { e.Orders = slices.Replace(slices.Clone(e.Orders), i, i+1, o) }) // A snapshot may share the list.
+	}
 }
 
 // dismissNewest dismisses the newest firing that the checker does not want to repair, if that firing is undone.
@@ -161,4 +193,11 @@ func checkRepairedJobHasRun(t *testing.T, s setup, e *judge.Evidence) {
 	if s.hasRepairs() && len(e.Repaired) == 0 {
 		t.Errorf("the job %s has never run", judge.RepairedJob)
 	}
+	interrupted := slices.DeleteFunc(slices.Clone(e.Orders), func(o judge.Order) bool {
+		return !slices.ContainsFunc(e.Faults, func(f judge.Fault) bool {
+			endsAgent := f.Kind == judge.Kill || f.Kind == judge.Stop
+			return endsAgent && slices.Contains(f.Nodes, o.Host) && f.From.After(o.Last.CreatedAt.Time) && f.From.Before(o.Last.EndedAt.Time)
+		})
+	})
+	t.Logf("%d of %d orders have outlived their agent", len(interrupted), len(e.Orders))
 }

@@ -24,6 +24,16 @@ func BenchmarkRepair(b *testing.B) {
 		a, from := agentAfterOutage(b, usualJobs, successes, failures, failAll)
 		a.measurePlans(b, from, failures)
 	})
+	b.Run("one-firing-of-each-job", func(b *testing.B) {
+		var times []time.Duration
+		for b.Loop() {
+			a, _ := agentAfterOutage(b, usualJobs, 1, 1, failAll)
+			began := time.Now()
+			require.Contains(b, a.MustCommand("repair", "-auto-approve"), fmt.Sprintf("Repaired %d of %[1]d firings.", usualJobs), "output of repair")
+			times = append(times, time.Since(began))
+		}
+		testcluster.Report(b, times, 30*time.Second)
+	})
 	for _, jobs := range []int{usualJobs, 10 * usualJobs} {
 		b.Run(fmt.Sprint("missed-month/jobs=", jobs), func(b *testing.B) {
 			a, from := agentAfterOutage(b, jobs, 1, hoursOfAMonth, missAll)

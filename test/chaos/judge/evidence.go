@@ -26,6 +26,8 @@ type Evidence struct {
 	Backfilled []Run `json:",omitempty"`
 	// Repaired has the runs of RepairedJob, which is not among the Jobs, by start time.
 	Repaired []Run `json:",omitempty"`
+	// Orders has the repairs of RepairedJob that were ordered before the faults ended.
+	Orders []Order `json:",omitempty"`
 	// Parts has the processes of the jobs with if and finally, which are not among the Jobs, by start time; see Run.Is.
 	Parts []Run `json:",omitempty"`
 	// Standings has what the nodes say about the firings of RepairedJob in the end, by Unix time.

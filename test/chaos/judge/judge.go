@@ -118,6 +118,8 @@ var rules = []rule{
 
 	{"repaired-twice", Safety, false, repairedTwice},
 	{"unrepaired-firing", Progress, true, unrepairedFiring},
+	{"lost-order", Progress, true, lostOrder},
+	{"false-repair", Safety, true, falseRepair},
 	{"wrong-standing", Safety, true, wrongStanding},
 
 	{"ignored-condition", Safety, false, ignoredCondition},

@@ -370,6 +370,12 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"unfinished-round", func(w *world) { w.Setup.Pipeline = true }},
 		{"repaired-twice", func(w *world) { w.repairs(1, 0, 0) }},
 		{"unrepaired-firing", func(w *world) { w.repairs(1, 1) }},
+		{"lost-order", func(w *world) { w.Orders = []Order{{Host: "a", IsGone: true}} }},
+		{"lost-order", func(w *world) { w.Orders = []Order{{Host: "a", Last: api.Order{State: api.OrderGivenUp}}} }},
+		{"false-repair", func(w *world) {
+			results := []api.OrderResult{{Firing: api.At(at(60)), Result: api.ResultRepaired}}
+			w.Orders = []Order{{Host: "a", Last: api.Order{State: api.OrderFinished, Total: 1, Results: results}}}
+		}},
 		{"wrong-standing", func(w *world) {
 			w.repairs(1).Standings = map[int64]NodeStanding{at(60).Unix(): {"a", api.StandingDone}}
 		}},
