@@ -98,9 +98,8 @@ func (b *backfill) await() outcome {
 	b.watched = runRef{b.job.Job.Name, b.begun.RunID, b.begun.Node}
 	run := b.find(b.watched)
 	switch {
-	case run == nil && b.begun.State == api.StartWaiting && b.entry().GoesOn():
-		b.deadline = time.Now().Add(patience)
-		return b.wait(b.begun.Reason)
+	case run == nil && b.begun.State == api.StartWaiting:
+		return b.waitLong(b.begun.Reason)
 	case run == nil:
 		return b.wait("run " + b.begun.RunID + " has started, but its result is unknown")
 	case run.Outcome == "" && !b.cfg.Records.IsHeard(run):

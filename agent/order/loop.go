@@ -19,6 +19,8 @@ const (
 	repairedAtOnce = 16
 	// patience is how long the agent may be unable to start a firing, or to tell what has become of it.
 	patience = 3 * time.Minute
+	// turnPatience is how long a repair waits for the other runs of a job with Forbid or Replace, and a backfill for a slot.
+	turnPatience = time.Hour
 	// reloadTime is how long a reload may leave the jobs and their records in disagreement.
 	reloadTime = 2 * time.Second
 	// quietWait is how long a firing waits before the order shows why.
@@ -199,6 +201,13 @@ func (a *attempt) progress() outcome {
 // wait notes why the task cannot advance. It returns the zero outcome.
 func (a *attempt) wait(obstacle string) outcome {
 	a.obstacle, a.waitingSince = obstacle, cmp.Or(a.waitingSince, time.Now())
+	return outcome{}
+}
+
+// waitLong is like wait, for a firing that waits for its turn.
+func (a *attempt) waitLong(obstacle string) outcome {
+	a.wait(obstacle)
+	a.deadline = a.waitingSince.Add(turnPatience)
 	return outcome{}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // duringSecondRun is a time at which an order has finished its first run, and has begun its second.
@@ -58,15 +59,15 @@ func TestSixteenJobsAreRepairedAtATime(t *testing.T) {
 
 func TestEarlierFiringsAreDismissedOnlyAfterARepair(t *testing.T) {
 	play(t, func(w *world) {
-		w.failing = "b 2"
+		w.dismissals = history.Dismissals{{First: day(3), Last: day(3), UpTo: day(4)}}
 		earlier := func(job string) api.Dismissal {
 			return api.Dismissal{Job: job, First: api.At(day(1)), Last: api.At(day(1))}
 		}
 		w.accept(api.OrderRequest{
-			Kind: api.OrderRepair, Work: []api.OrderWork{w.failures("a", 2), w.failures("b", 2)}, Dismissals: []api.Dismissal{earlier("a"), earlier("b")},
+			Kind: api.OrderRepair, Work: []api.OrderWork{w.failures("a", 2), w.failures("b", 3)}, Dismissals: []api.Dismissal{earlier("a"), earlier("b")},
 		}, false)
-		assert.ElementsMatch(w.t, []string{"a 2 repaired", "a 1 dismissed", "b 2 failed", "b 1 not-tried"}, w.results(), "results")
-		assert.Equal(w.t, "yacron2 repair b -from 1999-12-01T00:00:00Z -to 1999-12-02T00:00:00Z -latest", w.ask(peer.OrderQuery{}).Command)
+		assert.ElementsMatch(w.t, []string{"a 2 repaired", "a 1 dismissed", "b 3 left", "b 1 not-tried"}, w.results(), "results")
+		assert.Equal(w.t, "yacron2 repair b -from 1999-12-01T00:00:00Z -to 1999-12-03T00:00:00Z -latest", w.ask(peer.OrderQuery{}).Command)
 	})
 }
 

@@ -17,9 +17,6 @@ import (
 // Before each start, a repair makes a new plan of that one firing, and the state of the chain refuses a start whose plan is
 // outdated. The repair can therefore ask again after any error, and can follow someone else's repair.
 
-// turnPatience is how long a repair waits for the other runs of a job with Forbid or Replace.
-const turnPatience = time.Hour
-
 // repair repairs one firing.
 type repair struct {
 	*attempt
@@ -117,9 +114,7 @@ func (r *repair) startWork(ctx context.Context, w *api.RepairWork) outcome {
 	case err != nil:
 		return r.waitUnlessRefused(err)
 	case start.Code == api.StartForbidden:
-		r.wait(start.Reason)
-		r.deadline = r.waitingSince.Add(turnPatience)
-		return outcome{}
+		return r.waitLong(start.Reason)
 	case start.State == api.StartFailed && start.RunID == "":
 		return halt(api.ResultLeft, start.Reason)
 	}

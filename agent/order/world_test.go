@@ -35,14 +35,15 @@ type world struct {
 	db   *history.DB
 	book *Book
 
-	mu       sync.Mutex
-	runs     []history.Run // A run is in progress until its FinishedAt.
-	starts   []string      // the job and the day of each start
-	failing  string        // the start that fails
-	denied   error         // the result of Permit
-	isLocked bool          // Forbid refuses each start
-	losesOne bool          // the answer to the next start is lost
-	forgets  bool          // the runs of the order leave no record
+	mu         sync.Mutex
+	runs       []history.Run      // A run is in progress until its FinishedAt.
+	starts     []string           // the job and the day of each start
+	dismissals history.Dismissals // of all jobs
+	failing    string             // the start that fails
+	denied     error              // the result of Permit
+	isLocked   bool               // Forbid refuses each start
+	losesOne   bool               // the answer to the next start is lost
+	forgets    bool               // the runs of the order leave no record
 }
 
 func play(t *testing.T, script func(w *world)) {
@@ -138,7 +139,8 @@ func (w *world) runsOf(job string) (runs []*history.Run) {
 }
 
 func (w *world) chain(job *scheduler.JobStatus, firing time.Time) *ledger.Chain {
-	return &ledger.Chain{Jobs: []*ledger.Job{{Job: job.Job, Runs: w.runsOf(job.Job.Name)}}, Now: time.Now(), Period: history.Span{First: firing, Last: firing}}
+	j := &ledger.Job{Job: job.Job, Runs: w.runsOf(job.Job.Name), Dismissals: w.dismissals}
+	return &ledger.Chain{Jobs: []*ledger.Job{j}, Now: time.Now(), Period: history.Span{First: firing, Last: firing}}
 }
 
 func (w *world) JobAsOf(name, _ string, _ time.Time) (scheduler.JobStatus, bool) {
