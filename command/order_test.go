@@ -261,3 +261,24 @@ func TestRunKeepsTheKeyOfItsStart(t *testing.T) {
 	require.NoError(t, err)
 	w.await("why export -format=json", `"key": "key-1"`)
 }
+
+func TestBackfillOfAChainOutlastsAnAddedStep(t *testing.T) {
+	t.Parallel()
+	w := newEditableWorkshop(t, nightly("dump")+stepAfter("dump", "load"))
+	got := w.during("chain run dump -from 2026-02-10 -to 2026-02-11", func() {
+		w.deploy(nightly("dump")+stepAfter("dump", "check")+stepAfter("check", "load"), "")
+	})
+	assert.Contains(t, got.out, "[2/2] dump  2026-02-11 02:30:00Z  succeeded")
+	assert.Contains(t, w.words("check.done"), "2026-02-11", "successes of the new step")
+}
+
+func TestAdviceKeepsOnlyTheValuesThatAreNotSecret(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, held(nightly("export", "parameters: [{name: REGION}, {name: API_TOKEN}]")))
+	w.touch("hold")
+	w.run("run export -from 2026-02-10 -to 2026-02-11 -set REGION=eu -set API_TOKEN=hunter2 -detach").requireCode(t, base.ExitOK)
+	w.await("status", `1 running`)
+	stopped := w.run("repair -stop")
+	w.remove("hold")
+	assert.Contains(t, stopped.err, "run export -from 2026-02-11T02:30:00Z -to 2026-02-11T02:30:00Z -set REGION=eu -set API_TOKEN=<value>")
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -157,11 +158,17 @@ func recordedParameters(parameters []jobspec.EnvVar, secrets []string) *history.
 	return values.Fitted()
 }
 
-// RecordsValues reports whether the record of a start would keep all of its values, because none is secret or too large.
-func RecordsValues(job *jobspec.Job, values map[string]string) bool {
-	parameters, err := parameterValues(job, values, true)
-	recorded := recordedParameters(parameters, (&activeRun{job: job}).secrets(nil))
-	return err == nil && (recorded == nil || len(recorded.Unknown) == 0)
+// UnrecordedValues returns the parameters of a job whose given values the record of a run would not keep, because they are
+// secret or too large.
+func UnrecordedValues(job *jobspec.Job, values map[string]string) []string {
+	var set []jobspec.EnvVar
+	for _, p := range job.Parameters {
+		if value, isGiven := values[p.Name]; isGiven {
+			set = append(set, p.Variable(value))
+		}
+	}
+	recorded := recordedParameters(set, (&activeRun{job: job}).secrets(nil))
+	return lists.Map(slices.DeleteFunc(set, func(v jobspec.EnvVar) bool { return !recorded.IsUnknown(v.Key) }), func(v jobspec.EnvVar) string { return v.Key })
 }
 
 // parameterValues checks the values of a start, and returns their variables in the order of the job's parameters.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -36,15 +38,15 @@ func (h *orderRoutes) create(w response, r *http.Request) error {
 	if err := cmp.Or(err, checkOrder(&request)); err != nil {
 		return err
 	}
-	author, isSecret := h.authorOf(r), false
-	for i := range request.Work {
-		hasSecrets, err := h.admit(&author, request.Kind, &request.Work[i])
+	author, secrets := h.authorOf(r), []string(nil)
+	for _, work := range request.Work {
+		job, err := h.admit(&author, &work)
 		if err != nil {
 			return err
 		}
-		isSecret = isSecret || hasSecrets
+		secrets = append(secrets, h.secretParameters(&job, work.Parameters)...)
 	}
-	accepted, err := h.book.Accept(r.Context(), request, author, isSecret)
+	accepted, err := h.book.Accept(r.Context(), request, author, lists.Distinct(secrets))
 	switch {
 	case errors.Is(err, order.ErrExists), errors.Is(err, order.ErrTooMany):
 		return conflict(err.Error())
@@ -83,52 +85,40 @@ func checkOrder(request *api.OrderRequest) error {
 	return checkKey("id", request.ID)
 }
 
-// admit checks that the author may order some work, and reports whether its values must not be stored.
-func (h *orderRoutes) admit(author *order.Author, kind string, w *api.OrderWork) (hasSecrets bool, err error) {
-	if h.local.Confined() && w.Host != "" && w.Host != h.local.Name() {
-		return false, errAskVoter
+// admit checks that the author may order some work, and returns its job.
+func (h *orderRoutes) admit(author *order.Author, w *api.OrderWork) (job scheduler.JobStatus, err error) {
+	if h.local.Confined() && h.local.other(w.Host) != "" {
+		return job, errAskVoter
 	}
-	var job scheduler.JobStatus
 	for _, name := range append(slices.Clip(w.Steps), w.Job) {
 		var exists bool
 		if job, exists = h.catalog.JobAsOf(name, w.Host, time.Now()); !exists || !author.Jobs.Match(name) {
-			return false, conflict("no job " + quoteName(name) + " is known")
+			return job, conflict("no job " + quoteName(name) + " is known")
 		}
 		if err := cmp.Or(h.checkRights(author.Jobs, &job), h.catalog.admitOwnJob(author.Jobs, name)); err != nil {
-			return false, err
+			return job, err
 		}
 	}
-	if len(w.Parameters) == 0 {
-		return false, nil
-	}
-	if err := job.Job.CheckParameterSize(w.Parameters); err != nil {
-		return false, badRequest(err.Error())
-	}
-	// Only its host knows the parameters of a job.
-	return job.Host != "" || !h.recordsValues(kind, &job, w.Parameters), nil
+	return job, jobError(w.Job, job.Job.CheckParameterSize(w.Parameters))
 }
 
-// recordsValues reports whether the records of the runs will have all values of an order. The first jobs of a round share them.
-func (h *orderRoutes) recordsValues(kind string, job *scheduler.JobStatus, values map[string]string) bool {
-	if kind != api.OrderRounds {
-		return scheduler.RecordsValues(job.Job, values)
+// secretParameters returns the names of the values that an order must not store, because the records of its runs would not
+// either. That includes the names that this node does not know, as for the job of another host.
+func (h *orderRoutes) secretParameters(job *scheduler.JobStatus, values map[string]string) (names []string) {
+	if len(values) == 0 {
+		return nil
 	}
-	chain, _ := h.dispatcher.Chains.Round(job.Job.Name, time.Time{})
-	for name, value := range values {
-		isDeclared := false
-		for _, step := range chain.Steps {
-			if step.Job.IsStep() || !slices.ContainsFunc(step.Job.Parameters, func(p jobspec.Parameter) bool { return p.Name == name }) {
-				continue
-			}
-			if isDeclared = true; !scheduler.RecordsValues(step.Job, map[string]string{name: value}) {
-				return false
-			}
-		}
-		if !isDeclared {
-			return false
+	takers, unknown := []*jobspec.Job{job.Job}, maps.Clone(values)
+	if chain, _ := h.dispatcher.Chains.Round(job.Job.Name, time.Time{}); job.Host == "" { // The first jobs of a round share the values.
+		takers = append(takers, each(chain.Steps, func(s scheduler.Step) *jobspec.Job { return s.Job })...)
+	}
+	for _, taker := range takers {
+		names = append(names, scheduler.UnrecordedValues(taker, values)...)
+		for _, p := range taker.Parameters {
+			delete(unknown, p.Name)
 		}
 	}
-	return true
+	return slices.AppendSeq(names, maps.Keys(unknown))
 }
 
 // orderAction describes the beginning or the end of an order.

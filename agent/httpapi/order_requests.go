@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/order"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -69,8 +71,15 @@ func (h *orderRequests) Permit(author *order.Author, job *scheduler.JobStatus) e
 }
 
 func (h *orderRequests) Start(ctx context.Context, author *order.Author, node string, q peer.RunRequest) (start api.Start, err error) {
+	job, exists := h.catalog.findOn(node, q.Job)
+	if node == "" && exists && job.Job.ClusterPolicy != election.EveryNode && h.local.Elects() && !h.local.UsesLease() && !h.local.Confined() {
+		node = api.OwnerNode
+	}
 	if q.With, err = h.startableTogether(ctx, node, q); err == nil {
 		start, err = h.dispatch(ctx, *author, node, q, 0)
+	}
+	if start.State == api.StartFailed && start.Reason == scheduler.ErrStopping.Error() { // A different node gives this refusal no code.
+		err = fmt.Errorf("the agent on %s is stopping", start.Node)
 	}
 	return start, orderError(q.Job, err)
 }

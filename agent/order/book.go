@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/jobset"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -55,7 +56,7 @@ type Records interface {
 type Requests interface {
 	// Permit checks that the author may still start all jobs in the chain of a job.
 	Permit(author *Author, job *scheduler.JobStatus) error
-	// Start asks a node, or the job's default node, to start a firing. It may leave out q.With.
+	// Start asks a node, or else the job's present owner, to start a firing. It may leave out q.With.
 	Start(ctx context.Context, author *Author, node string, q peer.RunRequest) (api.Start, error)
 	Dismiss(ctx context.Context, author *Author, d api.Dismissal) error
 	// Round returns a round of a chain as a node sees it. node may be "" for this node.
@@ -83,20 +84,22 @@ type Config struct {
 
 // Book has the orders of this node, and carries them out. Its methods are safe for concurrent use.
 type Book struct {
-	cfg     Config
-	life    context.Context // ends when the agent begins to stop
-	suspend context.CancelFunc
-	workers sync.WaitGroup
+	cfg         Config
+	life        context.Context // ends when the agent begins to stop
+	suspend     context.CancelFunc
+	workers     sync.WaitGroup
+	lastPresent time.Time // of the previous agent
 
 	mu     sync.Mutex
 	orders []*order           // oldest first
 	busy   map[*worker]string // the present name of the job on which each worker is working
 }
 
-// New returns a Book. It does nothing before Start.
+// New returns a Book with the stored orders. It shows them, but does not continue them before Start.
 func New(cfg Config) *Book {
 	b := &Book{cfg: cfg, busy: make(map[*worker]string)}
 	b.life, b.suspend = context.WithCancel(context.Background())
+	b.orders, b.lastPresent = b.load()
 	return b
 }
 
@@ -104,13 +107,11 @@ func New(cfg Config) *Book {
 func (b *Book) Start() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var lastPresent time.Time
-	b.orders, lastPresent = b.load()
 	for _, o := range b.orders {
 		if o.hasEnded() {
 			continue
 		}
-		if o.end.GivenUp = whyNotContinued(o, time.Since(lastPresent)); o.end.GivenUp == "" {
+		if o.end.GivenUp = whyNotContinued(o, time.Since(b.lastPresent)); o.end.GivenUp == "" {
 			b.cfg.Logger.Info("continuing an order", "order", o.ID, "kind", o.Kind)
 			b.workers.Go(func() { b.resume(o) })
 		}
@@ -123,7 +124,8 @@ func (b *Book) Start() {
 	}
 	b.tidy()
 	b.workers.Go(func() {
-		for timing.Sleep(b.life, time.Minute) == nil {
+		for b.life.Err() == nil {
+			_ = timing.Sleep(b.life, time.Minute) // The last pass notes when the agent has left.
 			b.mu.Lock()
 			b.tidy()
 			b.mu.Unlock()
@@ -136,8 +138,8 @@ func whyNotContinued(o *order, absence time.Duration) string {
 	switch {
 	case o.open == 0:
 		return ""
-	case o.Secret:
-		return "the agent has restarted, and does not store the values of the parameters"
+	case len(o.Secrets) > 0:
+		return "the agent has restarted, and does not store the value of " + strings.Join(o.Secrets, ", ")
 	case o.Again:
 		return "the agent has restarted, and with -again it might run a firing twice"
 	case absence.Abs() > maxAbsence:
@@ -157,18 +159,15 @@ func (b *Book) Suspend() {
 func (b *Book) Stop() {
 	b.Suspend()
 	b.workers.Wait()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.tidy()
 }
 
-// Accept stores an order, and begins to carry it out. The request must be valid. If isSecret is set, the values of its
-// parameters are neither stored nor shown.
-func (b *Book) Accept(ctx context.Context, request api.OrderRequest, author Author, isSecret bool) (api.Order, error) {
+// Accept stores an order, and begins to carry it out. The request must be valid. secrets names the parameters whose values
+// must be neither stored nor shown.
+func (b *Book) Accept(ctx context.Context, request api.OrderRequest, author Author, secrets []string) (api.Order, error) {
 	if request.ID == "" {
 		request.ID = strings.ToLower(rand.Text())
 	}
-	o := newOrder(terms{OrderRequest: request, Author: author, CreatedAt: time.Now(), Secret: isSecret})
+	o := newOrder(terms{OrderRequest: request, Author: author, CreatedAt: time.Now(), Secrets: secrets})
 	if err := b.begin(o); err != nil {
 		return api.Order{}, err
 	}
@@ -190,11 +189,24 @@ func (b *Book) begin(o *order) error {
 	case b.running() >= maxRunning:
 		return ErrTooMany
 	}
+	b.takeUpEarlier(o)
 	b.orders = append(b.orders, o)
 	b.tidy()
 	b.cfg.History.LocalKV.Set(termsKey(o.ID), stored)
 	b.workers.Go(func() { b.carryOut(o) })
 	return nil
+}
+
+// takeUpEarlier ends the advice of the orders whose remaining jobs a new order has. mu is held.
+func (b *Book) takeUpEarlier(next *order) {
+	names := lists.Set(b.presentNames(next, next.queues))
+	for _, o := range b.orders {
+		left := b.presentNames(o, withLeftWork(o.queues))
+		if o.hasEnded() && !o.end.IsTakenUp && len(left) > 0 && !slices.ContainsFunc(left, func(name string) bool { return !names[name] }) {
+			o.end.IsTakenUp = true
+			b.put(endKey(o.ID), o.end)
+		}
+	}
 }
 
 // Answer returns the orders of a query, after it has stopped them if the query asks for that.

@@ -11,6 +11,7 @@
 //	book.go      accepts, stops and expires orders
 //	stored.go    the stored form
 //	view.go      what the API and the alerts say about an order
+//	advice.go    the command that finishes the work
 //	loop.go      the loop over the queues and their firings, with the limits on waiting
 //	repair.go    one firing of a repair
 //	backfill.go  one past firing of a job

@@ -79,18 +79,21 @@ func (w *worker) run() {
 	}()
 
 	for q.isOpen() && ctx.Err() == nil {
-		t := &q.tasks[q.next]
+		a := &attempt{worker: w, task: &q.tasks[q.next], deadline: time.Now().Add(patience)}
 		w.mu.Unlock()
-		out := w.carryOutTask(ctx, t)
+		out := a.carryOut(ctx)
 		w.mu.Lock()
 		if out.isInterruption && q.stoppedBy == "" {
-			return // The next agent looks at this task again.
+			if !a.hasStarted || whyNotContinued(w.order, 0) == "" {
+				return // The next agent looks at this task again.
+			}
+			out.endsQueue = false // The next agent gives the order up, and must not advise starting this firing again.
 		}
 		results := []api.OrderResult{q.label(out.OrderResult, q.next)}
 		if out.endsQueue || q.stoppedBy != "" {
 			results = append(results, q.untried(q.next+1)...)
 		}
-		w.record(w.order, batch{Queue: q.index, Results: results, StoppedBy: q.stoppedBy})
+		w.record(w.order, batch{Queue: q.index, Results: results, HasStarted: a.hasStarted, StoppedBy: q.stoppedBy})
 	}
 }
 
@@ -125,10 +128,9 @@ type attempt struct {
 	watched      runRef        // the run whose end that call should wait for, if any
 }
 
-// carryOutTask calls the advance function of a task until that has an outcome. Before each call, it looks the job up again and
+// carryOut calls the advance function of a task until that has an outcome. Before each call, it looks the job up again and
 // checks the author's rights, so that it follows reloads.
-func (w *worker) carryOutTask(ctx context.Context, t *task) outcome {
-	a := &attempt{worker: w, task: t, deadline: time.Now().Add(patience)}
+func (a *attempt) carryOut(ctx context.Context) outcome {
 	advance := a.advancer()
 	for {
 		var out outcome

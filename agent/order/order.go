@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // Author describes who has sent a request. Its JSON form is stored.
@@ -25,22 +28,24 @@ type terms struct {
 	api.OrderRequest
 	Author    Author    `json:"author"`
 	CreatedAt time.Time `json:"created_at"`
-	// Secret is set if the values of the parameters are not stored.
-	Secret bool `json:"secret,omitempty"`
+	// Secrets names the parameters whose values are neither stored nor shown.
+	Secrets []string `json:"secrets,omitempty"`
 }
 
 // ending says how an order has ended. Its JSON form is stored.
 type ending struct {
-	At      time.Time `json:"at"`
-	GivenUp string    `json:"given_up,omitempty"` // why the agent has not continued the order
-	IsSeen  bool      `json:"seen,omitempty"`     // The author has got a response that shows the end.
+	At        time.Time `json:"at"`
+	GivenUp   string    `json:"given_up,omitempty"` // why the agent has not continued the order
+	IsSeen    bool      `json:"seen,omitempty"`     // The author has got a response that shows the end.
+	IsTakenUp bool      `json:"taken_up,omitempty"` // A later order has all the jobs whose work this one has left.
 }
 
 // batch has consecutive results of one queue. Its JSON form is stored.
 type batch struct {
-	Queue     int               `json:"queue"`
-	Results   []api.OrderResult `json:"results"`
-	StoppedBy string            `json:"stopped_by,omitempty"`
+	Queue      int               `json:"queue"`
+	Results    []api.OrderResult `json:"results"`
+	HasStarted bool              `json:"started,omitempty"` // The order has started the firing of the first result.
+	StoppedBy  string            `json:"stopped_by,omitempty"`
 }
 
 // order is an order with its progress. Book.mu guards the progress.
@@ -66,11 +71,12 @@ type queue struct {
 	job, host string
 	tasks     []task
 
-	next      int // the number of tasks that have a result
-	good      int // the number of firings with a good result
-	firstLeft int // the index of the first task with a bad result, or len(tasks)
-	stoppedBy string
-	wait      api.OrderWait // zero unless the queue has been waiting for a few seconds
+	next int // the number of tasks that have a result
+	good int // the number of firings with a good result
+	// unstarted and unsuccessful span the tasks with a bad result. Only the latter have had a run.
+	unstarted, unsuccessful history.Span
+	stoppedBy               string
+	wait                    api.OrderWait // zero unless the queue has been waiting for a few seconds
 	// interrupt and idle are set while a worker has the queue. The worker closes idle.
 	interrupt context.CancelFunc
 	idle      chan struct{}
@@ -102,7 +108,6 @@ func newOrder(t terms) *order {
 		if d := dismissals[[2]string{q.job, q.host}]; d != nil {
 			q.tasks = append(q.tasks, task{OrderFiring: api.OrderFiring{Firing: d.Last}, dismissal: d})
 		}
-		q.firstLeft = len(q.tasks)
 		o.queues = append(o.queues, q)
 	}
 	o.open = len(o.queues)
@@ -112,11 +117,16 @@ func newOrder(t terms) *order {
 // add notes the results of a batch.
 func (o *order) add(b batch) {
 	q := o.queues[b.Queue]
-	for _, result := range b.Results {
-		if !result.IsGood() {
-			q.firstLeft = min(q.firstLeft, q.next)
-		} else if !result.IsDismissal {
+	for i, result := range b.Results {
+		hasRun := i == 0 && b.HasStarted || result.Result == api.ResultFailed || result.Result == api.ResultPassedOver
+		switch span := q.tasks[q.next].span(); {
+		case result.IsGood() && result.IsDismissal:
+		case result.IsGood():
 			q.good++
+		case hasRun:
+			q.unsuccessful = join(q.unsuccessful, span)
+		default:
+			q.unstarted = join(q.unstarted, span)
 		}
 		q.next++
 		o.results = append(o.results, queuedResult{result, q})
@@ -142,7 +152,20 @@ func (q *queue) firings() []task {
 }
 
 // hasLeftWork reports whether a task has a bad result.
-func (q *queue) hasLeftWork() bool { return q.firstLeft < len(q.tasks) }
+func (q *queue) hasLeftWork() bool { return !join(q.unstarted, q.unsuccessful).First.IsZero() }
+
+// span returns the firings of a task.
+func (t *task) span() history.Span {
+	if t.dismissal != nil {
+		return history.Span{First: t.dismissal.First.Time, Last: t.dismissal.Last.Time}
+	}
+	return history.Span{First: t.Firing.Time, Last: t.Firing.Time}
+}
+
+// join returns the span that covers two spans, either of which may be zero.
+func join(a, b history.Span) history.Span {
+	return history.Span{First: timing.Earlier(cmp.Or(a.First, b.First), cmp.Or(b.First, a.First)), Last: timing.Later(a.Last, b.Last)}
+}
 
 // label completes the result of the task at an index.
 func (q *queue) label(result api.OrderResult, index int) api.OrderResult {

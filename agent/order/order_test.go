@@ -65,7 +65,7 @@ func TestEarlierFiringsAreDismissedOnlyAfterARepair(t *testing.T) {
 		}
 		w.accept(api.OrderRequest{
 			Kind: api.OrderRepair, Work: []api.OrderWork{w.failures("a", 2), w.failures("b", 3)}, Dismissals: []api.Dismissal{earlier("a"), earlier("b")},
-		}, false)
+		})
 		assert.ElementsMatch(w.t, []string{"a 2 repaired", "a 1 dismissed", "b 3 left", "b 1 not-tried"}, w.results(), "results")
 		assert.Equal(w.t, "yacron2 repair b -from 1999-12-01T00:00:00Z -to 1999-12-03T00:00:00Z -latest", w.ask(peer.OrderQuery{}).Command)
 	})
@@ -109,23 +109,28 @@ func TestLimitedTokenSeesAndStopsOnlyItsJobs(t *testing.T) {
 }
 
 func TestRestartContinuesOrGivesUp(t *testing.T) {
-	const finish = "To finish the work: yacron2 run a -from 1999-12-02T00:00:00Z -to 1999-12-03T00:00:00Z"
+	const (
+		finish   = "To finish the work: yacron2 run a -from 1999-12-02T00:00:00Z -to 1999-12-03T00:00:00Z"
+		afterRun = "To finish the work: yacron2 run a -from 1999-12-03T00:00:00Z -to 1999-12-03T00:00:00Z"
+		repair   = "; yacron2 repair a -from 1999-12-02T00:00:00Z -to 1999-12-02T00:00:00Z"
+	)
 	for name, c := range map[string]struct {
-		absence         time.Duration
-		again, isSecret bool
-		advice          string // "" if the order continues
+		absence time.Duration
+		again   bool
+		secrets []string
+		advice  string // "" if the order continues
 	}{
 		"during the run":  {absence: time.Second},
 		"within the hour": {absence: 59 * time.Minute},
 		"after the hour":  {absence: 61 * time.Minute, advice: finish + " -set KEY=hunter2"},
-		"with again":      {again: true, advice: finish + " -again -set KEY=hunter2"},
-		"with a secret":   {isSecret: true, advice: finish + " -set KEY=VALUE"},
+		"with again":      {again: true, advice: afterRun + " -again -set KEY=hunter2" + repair},
+		"with a secret":   {secrets: []string{"KEY"}, advice: afterRun + " -set KEY=<value>" + repair},
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, func(w *world) {
 				work := days("a", 1, 2, 3)
 				work.Parameters = map[string]string{"KEY": "hunter2"}
-				w.accept(api.OrderRequest{Kind: api.OrderBackfill, Again: c.again, Work: []api.OrderWork{work}}, c.isSecret)
+				w.accept(api.OrderRequest{Kind: api.OrderBackfill, Again: c.again, Work: []api.OrderWork{work}}, c.secrets...)
 				time.Sleep(duringSecondRun)
 				w.restartAfter(c.absence)
 				if c.advice == "" {
@@ -138,9 +143,23 @@ func TestRestartContinuesOrGivesUp(t *testing.T) {
 				w.restartAfter(time.Minute)
 				require.Len(w.t, w.book.Problems(), 1, "problems")
 				assert.Equal(w.t, c.advice, w.book.Problems()[0].Repair)
+
+				_, err := w.book.Accept(w.t.Context(), api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{days("a", 3)}}, Author{}, nil)
+				require.NoError(w.t, err)
+				assert.Empty(w.t, w.book.Problems(), "problems once somebody is finishing the work")
 			})
 		})
 	}
+}
+
+// Other nodes ask as soon as the agent has joined its cluster.
+func TestStoredOrderIsShownBeforeItContinues(t *testing.T) {
+	play(t, func(w *world) {
+		w.repair(w.failures("a", 1))
+		w.book.Stop()
+		w.book = New(w.book.cfg)
+		assert.Equal(w.t, api.OrderRunning, w.ask(peer.OrderQuery{}).State, "state")
+	})
 }
 
 func TestLongOrderContinuesAfterAShortAbsence(t *testing.T) {
@@ -158,7 +177,7 @@ func TestSecretValueIsNeitherStoredNorShown(t *testing.T) {
 	play(t, func(w *world) {
 		work := days("a", 1)
 		w.failing, work.Parameters = "a 1", map[string]string{"KEY": "hunter2"}
-		w.accept(api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{work}}, true)
+		w.accept(api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{work}}, "KEY")
 		require.Equal(w.t, []string{"a 1 failed"}, w.results(), "results")
 		assert.NotContains(w.t, fmt.Sprintf("%s %+v", w.db.LocalKV.All(), w.ask(peer.OrderQuery{})), "hunter2")
 	})
@@ -189,7 +208,7 @@ func TestBackfillFindsItsRunAfterALostAnswer(t *testing.T) {
 			}
 			play(t, func(w *world) {
 				w.losesOne, w.forgets, w.failing = true, forgets, "a 1"
-				w.accept(api.OrderRequest{Kind: api.OrderBackfill, Again: again, Work: []api.OrderWork{days("a", 1)}}, false)
+				w.accept(api.OrderRequest{Kind: api.OrderBackfill, Again: again, Work: []api.OrderWork{days("a", 1)}})
 				assert.Equal(w.t, []string{want}, w.results(), "results with again=%t", again)
 				assert.Equal(w.t, []string{"a 1"}, w.started(), "starts with again=%t", again)
 			})
@@ -201,8 +220,9 @@ func TestBackfillContinuesAfterFailuresAndPassesOverOldOnes(t *testing.T) {
 	play(t, func(w *world) {
 		w.failures("a", 2)
 		w.failing = "a 1"
-		w.accept(api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{days("a", 1, 2, 3), days("b", 1)}}, false)
+		w.accept(api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{days("a", 1, 2, 3), days("b", 1)}})
 		assert.Equal(w.t, []string{"a 1 failed", "a 2 passed-over", "a 3 succeeded", "b 1 succeeded"}, w.results(), "results")
+		assert.Equal(w.t, "yacron2 repair a -from 1999-12-01T00:00:00Z -to 1999-12-02T00:00:00Z", w.ask(peer.OrderQuery{}).Command)
 	})
 }
 
@@ -213,7 +233,7 @@ func TestWaitBehindAStuckRunIsLimited(t *testing.T) {
 			if w.isLocked = true; kind == api.OrderRepair {
 				work = w.failures("a", 1, 2)
 			}
-			w.accept(api.OrderRequest{Kind: kind, Work: []api.OrderWork{work}}, false)
+			w.accept(api.OrderRequest{Kind: kind, Work: []api.OrderWork{work}})
 			time.Sleep(2 * quietWait)
 			assert.Len(w.t, w.ask(peer.OrderQuery{}).Waiting, 1, "waiting jobs of a %s", kind)
 			assert.Contains(w.t, w.results(), "a 1 left", "results of a %s", kind)
@@ -227,10 +247,10 @@ func TestOrdersInProgressAreLimited(t *testing.T) {
 		w.isLocked = true
 		request := api.OrderRequest{Kind: api.OrderBackfill, Work: []api.OrderWork{days("a", 1)}}
 		for range maxRunning {
-			_, err := w.book.Accept(w.t.Context(), request, Author{}, false)
+			_, err := w.book.Accept(w.t.Context(), request, Author{}, nil)
 			require.NoError(w.t, err)
 		}
-		_, err := w.book.Accept(w.t.Context(), request, Author{}, false)
+		_, err := w.book.Accept(w.t.Context(), request, Author{}, nil)
 		assert.ErrorIs(w.t, err, ErrTooMany)
 	})
 }

@@ -104,6 +104,9 @@ func (r *round) await(ctx context.Context) outcome {
 	r.previous, r.pause = now, roundPause
 	inProgress := slices.IndexFunc(now.Steps, func(s api.Step) bool { return s.State != "" && !s.HasEnded() })
 	isOwn := r.hasStarted || slices.ContainsFunc(now.Steps, func(s api.Step) bool { return s.Run != nil && s.Run.Key == r.order.ID })
+	lacksResult := func(s api.Step) bool { // A step that an edit has added since is not part of the round.
+		return !s.HasEnded() && slices.ContainsFunc(r.before.Steps, func(old api.Step) bool { return old.Name == s.Name })
+	}
 	switch {
 	case err != nil:
 		return r.wait(err.Error())
@@ -113,7 +116,7 @@ func (r *round) await(ctx context.Context) outcome {
 		return goOn(api.ResultPassedOver, "")
 	case !isOwn:
 		return goOn(api.ResultHasRun, "")
-	case slices.ContainsFunc(now.Steps, func(s api.Step) bool { return !s.HasEnded() }), r.hasStarted && now.Shows(r.before.FirstJobs()):
+	case slices.ContainsFunc(now.Steps, lacksResult), r.hasStarted && now.Shows(r.before.FirstJobs()):
 		return r.wait("the round has started, but this node lacks its records")
 	case !now.Shows(previous.Steps):
 		return r.progress()

@@ -3,6 +3,7 @@ package order
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,13 +26,13 @@ func endKey(id string) string          { return "end of order " + id }
 func encodeTerms(t terms) []byte {
 	t.Work = slices.Clone(t.Work)
 	for i := range t.Work {
-		if w := &t.Work[i]; t.Secret {
-			names := make(map[string]string)
-			for name := range w.Parameters {
-				names[name] = ""
+		values := maps.Clone(t.Work[i].Parameters)
+		for name := range values {
+			if slices.Contains(t.Secrets, name) {
+				values[name] = ""
 			}
-			w.Parameters = names
 		}
+		t.Work[i].Parameters = values
 	}
 	data, _ := json.Marshal(t) // It has only text and times.
 	return data

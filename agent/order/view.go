@@ -2,18 +2,13 @@ package order
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/shell"
-	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -85,7 +80,7 @@ func (b *Book) viewOf(o *order, queues []*queue, token peer.JobPatterns) api.Ord
 	default:
 		view.State = api.OrderFinished
 	}
-	if o.showsDetailsTo(token) {
+	if o.showsDetailsTo(token) && !o.end.IsTakenUp {
 		view.Command = b.finishingCommand(o, queues)
 	}
 	return view
@@ -94,7 +89,7 @@ func (b *Book) viewOf(o *order, queues []*queue, token peer.JobPatterns) api.Ord
 // needsReport reports whether an ended order has left work that its author may not know about.
 func (o *order) needsReport() bool {
 	isLeftUnasked := func(q *queue) bool { return q.hasLeftWork() && q.stoppedBy == "" }
-	return o.end.GivenUp != "" || !o.end.IsSeen && slices.ContainsFunc(o.queues, isLeftUnasked)
+	return !o.end.IsTakenUp && (o.end.GivenUp != "" || !o.end.IsSeen && slices.ContainsFunc(o.queues, isLeftUnasked))
 }
 
 func (o *order) isReported() bool {
@@ -111,82 +106,4 @@ func (b *Book) Problems() (problems []health.Problem) {
 		}
 	}
 	return problems
-}
-
-// finishingCommand returns the command that does the work which some queues have left, or "".
-func (b *Book) finishingCommand(o *order, queues []*queue) string {
-	queues = slices.DeleteFunc(slices.Clone(queues), func(q *queue) bool { return !q.hasLeftWork() })
-	switch {
-	case len(queues) == 0:
-		return ""
-	case o.Kind == api.OrderRepair:
-		return o.repairCommand(queues, b.presentNames(o, queues))
-	}
-	var commands []string
-	for _, alike := range lists.Group(queues, func(q *queue) string { return o.backfillCommand([]*queue{q}, nil) }) {
-		commands = append(commands, o.backfillCommand(alike, b.presentNames(o, alike)))
-	}
-	return strings.Join(commands, "; ")
-}
-
-// repairCommand returns one command for all queues. It may cover more than they do, because it shows a plan and asks.
-func (o *order) repairCommand(queues []*queue, names []string) string {
-	options := periodOptions(queues)
-	if len(names) > shownJobs {
-		names = nil
-	}
-	for i, isGiven := range []bool{o.Lost, o.Paused, len(o.Dismissals) > 0} {
-		if isGiven {
-			options = append(options, []string{"-lost", "-paused", "-latest"}[i])
-		}
-	}
-	return shell.CommandWith("repair", names, options...)
-}
-
-// backfillCommand returns the command for some queues that need the same options.
-func (o *order) backfillCommand(queues []*queue, names []string) string {
-	command, options := "run", periodOptions(queues)
-	if o.Kind == api.OrderRounds {
-		command = "chain run"
-	}
-	if o.Again {
-		options = append(options, "-again")
-	}
-	values := queues[0].tasks[0].work.Parameters
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if o.Secret {
-			options = append(options, "-set", name+"=VALUE")
-		} else {
-			options = append(options, "-set", name+"="+values[name])
-		}
-	}
-	return shell.CommandWith(command, names, options...)
-}
-
-// periodOptions returns the options that select the firings which some queues have left, and their common host.
-func periodOptions(queues []*queue) []string {
-	var from, to time.Time
-	host := queues[0].host
-	for _, q := range queues {
-		firings := q.firings()
-		first := firings[min(q.firstLeft, len(firings)-1)].Firing.Time
-		if d := q.tasks[len(q.tasks)-1].dismissal; d != nil {
-			first = timing.Earlier(first, cmp.Or(d.First.Time, first))
-		}
-		from, to = timing.Earlier(cmp.Or(from, first), first), timing.Later(to, firings[len(firings)-1].Firing.Time)
-		if q.host != host {
-			host = ""
-		}
-	}
-	options := []string{"-from", from.UTC().Format(time.RFC3339), "-to", to.UTC().Format(time.RFC3339)}
-	if host != "" {
-		options = append(options, "-node", host)
-	}
-	return options
-}
-
-// presentNames returns the names that the jobs of some queues have now.
-func (b *Book) presentNames(o *order, queues []*queue) []string {
-	names := b.cfg.History.Names()
-	return lists.Distinct(lists.Map(queues, func(q *queue) string { return names.Present(q.job, core.TimeOf(o.CreatedAt)) }))
 }

@@ -93,14 +93,14 @@ func (w *world) failures(job string, numbers ...int) api.OrderWork {
 
 const author = "command line"
 
-func (w *world) accept(request api.OrderRequest, isSecret bool) {
+func (w *world) accept(request api.OrderRequest, secrets ...string) {
 	request.ID = "id"
-	_, err := w.book.Accept(w.t.Context(), request, Author{Requester: author}, isSecret)
+	_, err := w.book.Accept(w.t.Context(), request, Author{Requester: author}, secrets)
 	require.NoError(w.t, err)
 }
 
 func (w *world) repair(work ...api.OrderWork) {
-	w.accept(api.OrderRequest{Kind: api.OrderRepair, Work: work}, false)
+	w.accept(api.OrderRequest{Kind: api.OrderRepair, Work: work})
 }
 
 func (w *world) ask(q peer.OrderQuery) api.Order {

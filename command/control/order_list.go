@@ -22,18 +22,21 @@ func forEachOrder(ctx context.Context, c *base.Command, act func(context.Context
 	if err != nil {
 		return nil, explainOldAgent(err)
 	}
+	code := base.ExitOK
 	if len(list.NotAsked) > 0 {
 		c.Warnf("%s", view.NotAskedText(list.NotAsked))
+		if cluster, _ := c.Client.Cluster(ctx); view.AsksOtherNodes(&cluster) { // An order there may continue later.
+			code = base.ExitFailed
+		}
 	}
 	if !slices.ContainsFunc(list.Orders, func(o api.Order) bool { return o.State == api.OrderRunning }) {
-		c.Printf("No repair or backfill is in progress.\n")
+		c.Printf("No repair or backfill is in progress%s.\n", render.If(len(list.NotAsked) > 0, " on the nodes that were asked"))
 		view.PrintOrders(c.Env, list.Orders[max(0, len(list.Orders)-render.ListedItems):])
-		return list, nil
+		return list, base.FailedIf(code != base.ExitOK)
 	}
 
 	ctx, release := signal.NotifyContext(ctx, os.Interrupt)
 	defer release()
-	code := base.ExitOK
 	for i, o := range list.Orders {
 		if o.State != api.OrderRunning {
 			continue

@@ -54,10 +54,11 @@ func (c *jobRun) prepareBackfill(ctx context.Context) (work api.OrderWork, err e
 	return c.workFor(firings), err
 }
 
-// workFor returns the part of an order that runs some firings of the job.
+// workFor returns the part of an order that runs some firings of the job. Unless the user has named a node, the agent chooses
+// one for each start.
 func (c *jobRun) workFor(firings []time.Time) api.OrderWork {
 	return api.OrderWork{
-		Job: c.Job, Host: c.node, Parameters: c.set,
+		Job: c.Job, Host: render.If(c.Flags.Given("node") && c.node != api.OwnerNode, c.node), Parameters: c.set,
 		Firings: lists.Map(firings, func(at time.Time) api.OrderFiring { return api.OrderFiring{Firing: api.At(at)} }),
 	}
 }

@@ -75,8 +75,7 @@ func (s *Overall) addOrders(ctx context.Context, c *base.Command) error {
 		return nil
 	}
 	s.Orders = slices.DeleteFunc(list.Orders, func(o api.Order) bool { return o.State != api.OrderRunning && !o.Reported })
-	neverAsks := s.Cluster.Lease != nil || s.Cluster.Confined // A permanent note would say nothing.
-	if len(list.NotAsked) > 0 && !neverAsks {
+	if len(list.NotAsked) > 0 && view.AsksOtherNodes(s.Cluster) { // A permanent note would say nothing.
 		s.Notes = append(s.Notes, view.NotAskedText(list.NotAsked))
 	}
 	return err

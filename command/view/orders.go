@@ -23,6 +23,9 @@ func PrintOrders(e base.Env, orders []api.Order) {
 	PrintList(e, "To finish the work", commands)
 }
 
+// AsksOtherNodes reports whether the connected node of a cluster can ever ask the others about their orders.
+func AsksOtherNodes(cluster *api.Cluster) bool { return cluster.Lease == nil && !cluster.Confined }
+
 // NotAskedText describes api.OrderList.NotAsked.
 func NotAskedText(nodes []string) string {
 	return "the repairs and backfills of " + render.Names(nodes, render.ListedHosts) + " are not covered, because this node could not ask there"

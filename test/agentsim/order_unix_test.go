@@ -108,12 +108,30 @@ func TestOrderIsFollowedAndStoppedThroughADifferentNode(t *testing.T) {
 		s.term.expect(s.reader(), "repair -stop", 0, "Stopped the repair of 6 firings of j, of which 1 are done")
 		s.victim.shutDown()
 		sleep(time.Minute)
-		s.term.expect(s.reader(), "repair -follow", 0, "could not ask", s.victim.name)
+		s.term.expect(s.reader(), "repair -stop", 1, "could not ask", s.victim.name)
 		s.victim.start()
 		sleep(5 * time.Minute)
 		assert.Equal(s.t, "[j@3 j@4]", s.repairedMinutes(), "repairs after the stop")
 
 		s.term.expect(s.victim, "repair -detach", 0, "4 firings")
 		s.term.expect(s.reader(), "repair -follow", 0, "Repaired 4 of 4")
+	})
+}
+
+func TestBackfillFollowsTheOwnerOfItsJob(t *testing.T) {
+	testutil.Costly(t)
+	term := newTerminal(t)
+	playRepairShop(t, "voter", func(s *repairShop) {
+		s.behave = func(attempt) (milliseconds, failsOneIn uint32) { return 20_000, 0 }
+		s.loadOnAll(object{"jobs": []object{{"name": "j", "schedule": "0 0 * 1 * 1999", "command": "0"}}})
+		sleep(time.Minute)
+		owner := s.leader()
+		connected := s.others(owner)[0]
+		term.expect(connected, "run j -from 1999-01-01 -to 1999-01-06 -detach", 0)
+		sleep(30 * time.Second)
+		owner.shutDown()
+		sleep(5 * time.Minute)
+		term.expect(connected, "repair -follow", 1, "finished  6")
+		assert.Len(s.t, s.processesOf("j"), 6, "runs")
 	})
 }
