@@ -20,6 +20,8 @@ type FailedCleanup struct {
 	Node  string    `json:"node,omitempty"`
 	At    time.Time `json:"at"`
 	Cause string    `json:"cause"`
+	// RunFailed is set if the command has not succeeded either.
+	RunFailed bool `json:"run_failed,omitempty"`
 }
 
 // failedCleanup implements "the problem ends with the next successful cleanup, or a dismissal". It may return nil.
@@ -31,7 +33,7 @@ func (e *evaluator) failedCleanup() *FailedCleanup {
 		if run.Cleanup.Failure == "" || e.dismissalsOn(run.Node).Find(time.Time{}, run.FinishedAt) != nil {
 			return nil
 		}
-		return &FailedCleanup{RunID: run.ID, Node: run.Node, At: run.FinishedAt, Cause: run.Cleanup.Failure}
+		return &FailedCleanup{RunID: run.ID, Node: run.Node, At: run.FinishedAt, Cause: run.Cleanup.Failure, RunFailed: !succeeded(run)}
 	}
 	return nil
 }
@@ -47,7 +49,12 @@ func (s subject) cleanupFailed() (found []condition) {
 			Kind: api.ConditionFailing, Code: api.CodeCleanup, Node: c.Node, RunID: c.RunID, At: at, Detail: failureText(c.Node, c.Cause),
 			Advice: "Once you have cleaned up by hand",
 		}}
-		f.advise(api.Remedy{Action: api.RemedyDismiss, Job: s.Name, Node: s.hostOf(host), From: at, To: at})
+		remedy := api.Remedy{Action: api.RemedyDismiss, Job: s.Name, Node: s.hostOf(host), From: at, To: at}
+		if c.RunFailed { // That dismissal could cover the failure of the run too.
+			f.Advice = "Clean up by hand, and the next successful cleanup ends this problem. For the output"
+			remedy = api.Remedy{Action: api.RemedyLogs, Job: s.Name, Node: s.Host}
+		}
+		f.advise(remedy)
 		found = append(found, f)
 	}
 	return found

@@ -86,7 +86,7 @@ func (x *explanation) absenceText() string {
 	case x.Owed != nil && !at.Before(x.Owed.First.Time) && !at.After(x.Owed.Last.Time):
 		return "the job has not caught up to " + firing + " yet"
 	}
-	return "this node has no record of a firing at " + firing + ": the job was not due, or the record has expired"
+	return "this node has no record of a firing at " + firing + ": the job was not due or not loaded then, or the record has expired"
 }
 
 // rows returns the labels and values below the headline. A row without a value is not printed.
