@@ -5,12 +5,12 @@ go 1.27.0
 require (
 	github.com/agext/levenshtein v1.2.3
 	github.com/anishathalye/porcupine v1.3.1
-	github.com/chromedp/cdproto v0.162.11
+	github.com/chromedp/cdproto v0.162.12
 	github.com/chromedp/chromedp v0.25.3
 	github.com/cockroachdb/datadriven v1.0.3
 	github.com/containerd/errdefs v1.0.0
 	github.com/coreos/go-systemd/v22 v22.8.0
-	github.com/distribution/reference v0.6.0
+	github.com/distribution/reference v0.7.0
 	github.com/fsnotify/fsnotify v1.10.1
 	github.com/getkin/kin-openapi v0.154.0
 	github.com/hashicorp/consul/api v1.35.0
@@ -37,7 +37,7 @@ require (
 	github.com/schollz/progressbar/v3 v3.19.1
 	github.com/stretchr/testify v1.12.1
 	github.com/teambition/rrule-go v1.8.2
-	github.com/wneessen/go-mail v0.8.2
+	github.com/wneessen/go-mail v0.9.0
 	github.com/yuin/goldmark/v2 v2.2.1
 	github.com/zclconf/go-cty v1.20.1
 	go.etcd.io/bbolt v1.5.1
