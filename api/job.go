@@ -71,6 +71,12 @@ type Job struct {
 	Route *string `json:"route,omitempty"`
 	// Files lists the script and the other files that are part of the job, by name. Only GET /jobs/{name} sets it.
 	Files []JobFile `json:"files,omitempty"`
+	// Checksum changes with Command, If, Finally and Files. Only GET /jobs/{name} sets it, unless Remote is set.
+	Checksum string `json:"checksum,omitempty"`
+	// Container names the running container in which the job runs. Image is instead the image of a new container for each run.
+	// Only GET /jobs/{name} sets them.
+	Container string `json:"container,omitempty"`
+	Image     string `json:"image,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is the node that owns the job, or null (empty) if the job currently has no owner. It is
@@ -218,6 +224,8 @@ type Run struct {
 	// Trial is set if the run had values other than those of its firing, or is a step that such a run has started. A trial
 	// does not count as the job's result.
 	Trial bool `json:"trial,omitempty"`
+	// Checksum is the Job.Checksum at the start of the run.
+	Checksum string `json:"checksum,omitempty"`
 }
 
 // Values are the values that a run was started with, and the values that it has written.
@@ -367,6 +375,8 @@ type RunningRun struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Values has the values with which the run has started.
 	Values *Values `json:"values,omitempty"`
+	// Checksum is as in Run.
+	Checksum string `json:"checksum,omitempty"`
 }
 
 // signalNames maps Linux signal numbers to names, for signals that terminate a process. The numbers are the

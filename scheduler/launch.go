@@ -55,7 +55,7 @@ func (s *supervisor) granted(g core.Start) {
 		own := &active.tracked.activeRuns
 		*own = append(slices.DeleteFunc(*own, func(other *activeRun) bool { return other == active }), active)
 	} else {
-		active = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
+		active = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger), Checksum: job.Checksum()})
 	}
 	if c, found := s.unwanted[g.Job]; found && c.firing == g.Firing && g.Kind != core.Manual {
 		active.cancel(c.cause)

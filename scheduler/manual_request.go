@@ -140,6 +140,7 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 // ask returns the active run of a manual start, and submits its request.
 func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []jobspec.EnvVar) *activeRun {
 	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
+	record.Checksum = e.job.Checksum()
 	active := s.runs.add(e, e.job, record)
 	active.parameters = parameters
 	s.submit(active, q)

@@ -3,6 +3,7 @@ package apirecord
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -36,6 +37,7 @@ func Run(r history.Run) api.Run {
 		Notes:      r.Notes,
 		Version:    r.Version,
 		Trial:      r.Trial,
+		Checksum:   Checksum(r.Checksum),
 
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
@@ -53,6 +55,14 @@ func Run(r history.Run) api.Run {
 		out.CPUSeconds = new(cpu.Seconds())
 	}
 	return out
+}
+
+// Checksum formats the checksum of a job or a run. It returns "" for 0, which stands for an unknown checksum.
+func Checksum(sum uint32) string {
+	if sum == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%08x", sum)
 }
 
 // Values returns nil if a run has no values.

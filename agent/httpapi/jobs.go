@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
@@ -66,7 +67,10 @@ func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) er
 	if route, isSent := section.RouteOf(job.Job); isSent && len(section.Routes) > 0 {
 		answer.Route = &route
 	}
-	answer.Files = apiFiles(job.Job)
+	answer.Files, answer.Container, answer.Image = apiFiles(job.Job), job.Job.Container, job.Job.Image
+	if !answer.Remote {
+		answer.Checksum = apirecord.Checksum(job.Job.Checksum())
+	}
 	return w.json(answer)
 }
 

@@ -3010,6 +3010,7 @@ components:
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         values: {$ref: "#/components/schemas/Values"}
         poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the deadline of the polling."}
+        checksum: {type: string, description: "The `checksum` of the job when the run started. Absent if it is not known."}
         cleanup_failure: {type: string, description: "Why the job's `finally` has failed or has not run. It does not affect `outcome`."}
         trial: {type: boolean, description: "The run had values other than those of its firing, or is a step that such a run has started. It does not count as the result of the job."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
@@ -3235,6 +3236,7 @@ components:
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean, description: "The node cannot be reached, so that the run may have ended."}
         values: {$ref: "#/components/schemas/Values"}
+        checksum: {type: string, description: As in a finished run.}
     RemovedRun:
       type: object
       description: A RunningRun with the name that its job had.
@@ -3252,6 +3254,7 @@ components:
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean}
         values: {$ref: "#/components/schemas/Values"}
+        checksum: {type: string}
     RunOutput:
       type: object
       required: [run_id, node, lines]
@@ -3313,6 +3316,9 @@ components:
         crontab: {type: boolean, description: The job is an entry of the host's crontabs.}
         delay: {type: number, description: "Seconds by which splay delays scheduled starts on delay_node or the host, or else on the answering node. scheduled_in includes it."}
         route: {type: string, description: "The route of `onProblem` that gets the job's problems, or an empty text for `onProblem.report`. Only in the response about one job, if the agent has routes."}
+        checksum: {type: string, description: "Changes with the command, `if`, `finally` and the files. Only in the response about one job, unless that is remote."}
+        container: {type: string, description: The running container in which the job runs. Only in the response about one job.}
+        image: {type: string, description: The image of the new container that each run gets. Only in the response about one job.}
         files: {type: array, description: "The script and the other files of the job, by name. Only in the response about one job.", items: {$ref: "#/components/schemas/JobFile"}}
         delay_node: {type: string, description: "The node to which delay applies, if the parameter node has selected it for a shared job."}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode, Local]}

@@ -131,6 +131,7 @@ func (c Runs) APIRunning(r history.Run) api.RunningRun {
 		Unreachable: !c.Reachable(r.Node) || c.heartbeatLost(r),
 		Values:      apirecord.Values(&r),
 		Key:         r.Key,
+		Checksum:    apirecord.Checksum(r.Checksum),
 	}
 }
 

@@ -46,6 +46,8 @@ type Run struct {
 	RetryAt    time.Time `json:"retry_at,omitzero"`     // when the next attempt is due; zero if there is none
 	Notes      []string  `json:"notes,omitempty"`
 	Version    int64     `json:"version,omitempty"` // the applied version that defined the job; 0 for the host's own files
+	// Checksum is the jobspec.Job.Checksum of what has run, or 0 if that is not known.
+	Checksum uint32 `json:"sum,omitempty"`
 
 	// Key is the random text that the requester of a manual start has chosen, so that it can find the run after a lost answer.
 	Key string `json:"key,omitempty"`

@@ -110,7 +110,7 @@ func runeSize(r rune) int {
 func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
-		n += 320 + textSize(r.Job, r.RenamedFrom, r.FailReason, r.By, r.Key, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
+		n += 340 + textSize(r.Job, r.RenamedFrom, r.FailReason, r.By, r.Key, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		if r.Values != nil {
 			n += 130 + r.Values.Size()
 		}
