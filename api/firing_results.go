@@ -13,6 +13,8 @@ type FiringResults struct {
 	Results []FiringResult `json:"results"`
 	// Truncated is set if the period has too many records, so that the oldest were omitted.
 	Truncated bool `json:"truncated,omitempty"`
+	// NextCursor selects the next older page. It is absent on the last page, and if the request has no limit.
+	NextCursor string `json:"next_cursor,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.
@@ -48,6 +50,9 @@ type FiringResult struct {
 	// Standing is absent for a start without a firing, and if the node lacks the records to decide it. If the firings of a
 	// range differ, it is the standing of those that are not done.
 	Standing string `json:"standing,omitempty"`
+	// StandingReason explains the standings StandingNotNeeded and StandingUnknown, unless a Dismissal has settled the firing.
+	StandingReason string     `json:"standing_reason,omitempty"`
+	Dismissal      *Dismissal `json:"dismissal,omitempty"`
 	// Problem is set if status reports the firing.
 	Problem bool `json:"problem,omitempty"`
 	// Advice, Command and Remedy are as in Condition, but cover only this result. They are absent if nothing is left to do
@@ -55,6 +60,24 @@ type FiringResult struct {
 	Advice  string  `json:"advice,omitempty"`
 	Command string  `json:"command,omitempty"`
 	Remedy  *Remedy `json:"remedy,omitempty"`
+}
+
+// UndoneFirings is the response to GET /jobs/{name}/undone.
+type UndoneFirings struct {
+	Name string `json:"name"`
+	// Standings lists the firings that are an open problem, and the recent firings that a later success has left undone. The
+	// oldest come first. It omits the firings that a person has paused or cancelled. An entry has no Reason, and its period can
+	// include firings that are done.
+	Standings []Standing `json:"standings"`
+	// Truncated is set if the job has too many failures or skips, so that older firings may be undone too.
+	Truncated bool `json:"truncated,omitempty"`
+}
+
+// MarshalJSON implements json.Marshaler. Lists are never null.
+func (u UndoneFirings) MarshalJSON() ([]byte, error) {
+	u.Standings = orEmpty(u.Standings)
+	type wire UndoneFirings // without methods
+	return encode(wire(u))
 }
 
 // FiringResults returns what became of the firings of a job from one time to another, both included. If to is zero, the period

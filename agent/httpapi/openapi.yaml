@@ -885,13 +885,32 @@ paths:
       summary: One result for each firing of a job, with its standing, its runs and its remedy.
       description: >-
         Without a period, the response has the recent firings. A period also covers the archive, up to its newest 1,000 runs and
-        missed firings. A repeat that began more than a day after the period counts for the standing, but is listed only while it is recent.
+        missed firings. With `limit`, the response is a page with the newest results of the period, or of all time.
       parameters:
         - {$ref: "#/components/parameters/Scope"}
         - {name: from, in: query, description: The first firing of the period., schema: {type: string, format: date-time}}
-        - {name: to, in: query, description: "The last firing of the period, which has no end by default. Requires from.", schema: {type: string, format: date-time}}
+        - {name: to, in: query, description: "The last firing of the period, which has no end by default. Requires from or limit.", schema: {type: string, format: date-time}}
+        - {name: limit, in: query, description: The number of results on a page. A page has more if several hosts share its oldest firing., schema: {type: integer, minimum: 1, maximum: 200}}
+        - {name: cursor, in: query, description: The next_cursor of the previous page. Requires limit., schema: {type: string}}
+        - {name: status, in: query, description: "Selects the firings that were missed, or that have a run with one of these outcomes, separated by commas. Requires limit.", schema: {type: string}}
       responses:
         "200": {description: The results., content: {application/json: {schema: {$ref: "#/components/schemas/FiringResults"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /jobs/{name}/undone:
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
+    get:
+      operationId: getUndoneFirings
+      tags: [jobs]
+      summary: The firings of a job that are undone on any host, also if they are no longer a problem.
+      parameters:
+        - {name: from, in: query, description: "Covers the firings that have failed, were missed or were skipped since then, by default in the last 28 days. Open problems are always included.", schema: {type: string, format: date-time}}
+      responses:
+        "200": {description: The firings., content: {application/json: {schema: {$ref: "#/components/schemas/UndoneFirings"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -2534,6 +2553,18 @@ components:
         name: {type: string}
         results: {type: array, description: "By firing or start, oldest first. Results that are dated in the future come first.", items: {$ref: "#/components/schemas/FiringResult"}}
         truncated: {type: boolean, description: "The period has too many records, so the oldest were omitted."}
+        next_cursor: {type: string, description: Selects the next older page. Absent on the last page.}
+    UndoneFirings:
+      type: object
+      required: [name, standings]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        standings:
+          type: array
+          description: Oldest first, without the firings that a person has paused or cancelled. The period of an entry can include firings that are done.
+          items: {$ref: "#/components/schemas/Standing"}
+        truncated: {type: boolean, description: "The job has more than 10,000 failures or skips, so older firings may be undone too."}
     FiringResult:
       type: object
       description: >-
@@ -2556,6 +2587,8 @@ components:
         runs: {type: array, description: "The finished attempts and repeats, oldest first.", items: {$ref: "#/components/schemas/Run"}}
         running: {type: array, description: With scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
         standing: {$ref: "#/components/schemas/StandingName", description: "Absent without a firing, and if the node lacks the records to decide it."}
+        standing_reason: {type: string, description: "Explains the standings `not-needed` and `unknown`, unless a dismissal has settled the firing."}
+        dismissal: {$ref: "#/components/schemas/Dismissal"}
         problem: {type: boolean, description: The firings are an open problem.}
         advice: {type: string, description: The text to show before the command.}
         command: {type: string, description: The command line that settles only these firings. Absent if nothing is left to do for this job.}

@@ -123,10 +123,13 @@ func (p *params) records(t *token, c catalog) archive.Query {
 	return q
 }
 
+// recordStatuses lists the values of archive.Query.Status.
+var recordStatuses = []string{"success", "failure", "cancelled", "lost", "not-yet", "skipped", history.StatusMissed}
+
 // runs is records with the parameters status and trigger.
 func (p *params) runs(t *token, c catalog) archive.Query {
 	q := p.records(t, c)
-	q.Status = p.list("status", "success", "failure", "cancelled", "lost", "not-yet", "skipped", history.StatusMissed)
+	q.Status = p.list("status", recordStatuses...)
 	q.Trigger = p.list("trigger", "schedule", "late", "retry", "reboot", "manual", "after")
 	return q
 }

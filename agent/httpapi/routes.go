@@ -61,6 +61,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: withScopedJob(known, runs.logs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: withScopedJob(known, jobs.why)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/firings", handler: withScopedJob(known, jobs.firings)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/undone", handler: withJob(known, jobs.undone)},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: jobs.preview, limited: filters},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: jobs.calendar, limited: filters},
 		{method: http.MethodGet, pattern: "/output", handler: runs.search, limited: filters},

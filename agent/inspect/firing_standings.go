@@ -9,33 +9,55 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/ledger"
 )
 
-// FiringResults merges the records in why, and adds the standing and the remedy of each firing. It reads the archive for a
-// period, unless the period is zero.
-func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus, why *api.Why, period history.Span) []api.FiringResult {
+// Overlaps reports whether a period contains any of some firings. Both include their ends. A zero end of the period is open.
+func Overlaps(period, firings history.Span) bool {
+	return !firings.Last.Before(period.First) && (period.Last.IsZero() || !firings.First.After(period.Last))
+}
+
+// FiringResults merges the records in why, and returns the results in some periods with their standings and remedies. It reads
+// the archive for each period that has a start.
+func (in *Inspector) FiringResults(ctx context.Context, job *scheduler.JobStatus, why *api.Why, periods ...history.Span) []api.FiringResult {
 	s := in.clusterSnapshot(ctx)
+	periodOf := func(r *api.FiringResult) int {
+		firings := history.Span{First: cmp.Or(r.First, r.At).Time, Last: r.At.Time}
+		return slices.IndexFunc(periods, func(period history.Span) bool { return Overlaps(period, firings) })
+	}
 	results := mergeRecords(why, s.perHost(job.Job) && !s.runs.alone, s.now)
+	results = slices.DeleteFunc(results, func(r api.FiringResult) bool { return periodOf(&r) < 0 })
+
 	verdict := sync.OnceValue(func() health.Verdict { return s.evaluateJob(new(s.briefJob(*job)), job) })
-	ledgers := make(map[string]*jobLedger) // by host
+	type hostPeriod struct {
+		host   string
+		period int
+	}
+	ledgers := make(map[hostPeriod]*jobLedger)
 	for i := range results {
 		r := &results[i]
 		if r.Last.IsZero() {
 			continue
 		}
 		src := s.sourceOn(job, r.Node)
-		if ledgers[src.host] == nil {
-			ledgers[src.host] = s.jobLedgerOf(src, job.Job.Name, period)
+		key := hostPeriod{src.host, periodOf(r)}
+		if ledgers[key] == nil {
+			ledgers[key] = s.jobLedgerOf(src, job.Job.Name, periods[key.period])
 		}
 		span := history.Span{First: r.First.Time, Last: r.Last.Time}
-		e := ledgers[src.host].entryFor(span)
+		e := ledgers[key].entryFor(span)
 		if e == nil {
 			continue
 		}
 		r.Standing, r.Problem = string(e.Standing), e.IsProblem
+		if e.Dismissal != nil {
+			r.Dismissal = new(APIDismissal(job.Job.Name, src.host, e.Dismissal))
+		} else {
+			r.StandingReason = e.Why
+		}
 		if e.IsLeft() && e.Remedy.Action != 0 {
 			advice := verdict().AdviceFor(e, span, r.Node)
 			r.Advice, r.Command, r.Remedy = advice.Advice, advice.Command, advice.Remedy
@@ -59,9 +81,9 @@ func (s *snapshot) jobLedgerOf(src chainSource, job string, period history.Span)
 	l := &jobLedger{job: job, current: s.ledgerOf(src).entriesOf(job), completeFrom: s.horizonOf(src)}
 	c := s.recentChain(src, l.completeFrom)
 	c.Period = period
-	if !period.First.IsZero() && period.First.Before(l.completeFrom) {
+	if !period.First.IsZero() { // Restored records are only in the archive, however new they are.
 		if from, err := s.loadPeriod(src, c); err == nil { // Otherwise the older firings get no standing.
-			l.completeFrom = from
+			l.completeFrom = timing.Earlier(l.completeFrom, from)
 		}
 	}
 	l.all = ledger.Read(c)

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
@@ -53,6 +54,28 @@ func (a *Archive) RunsOfFiring(jobs []string, firing time.Time) (runs []history.
 		return nil
 	})
 	return runs, err
+}
+
+// DatedLater returns the runs and misses of a query that concern a firing in its period, but that are dated outside the period.
+// q.To must not be zero. Without a file, it returns only misses.
+func (a *Archive) DatedLater(q Query) ([]history.Record, error) {
+	a.prepare(&q)
+	records, err := a.LateRuns(q.From, q.To)
+	records = slices.DeleteFunc(records, func(r history.Record) bool { return !q.selectsKind(seriesOf(r)) || !q.selectsRecord(r) })
+	if err != nil || !q.selectsStatus(history.StatusMissed) {
+		return records, err
+	}
+	later := q // A range of missed firings has the date of its last firing.
+	later.From, later.To, later.Status = q.To, time.Time{}, []string{history.StatusMissed}
+	for r, err := range a.All(later) {
+		if err != nil {
+			return nil, err
+		}
+		if !r.Missed.Firing.IsZero() && r.Missed.Oldest().Before(q.To) {
+			records = append(records, r)
+		}
+	}
+	return records, nil
 }
 
 // linkStep is the runs of some consecutive firings.

@@ -81,7 +81,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{}, "OpenProblem": api.OpenProblem{}, "Overview": api.Overview{},
 		"GroupedJobs": api.GroupedJobs{}, "JobGroup": api.JobGroup{}, "AuditProgress": api.AuditProgress{}, "AuditEnd": api.AuditEnd{},
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
-		"FiringResults": api.FiringResults{}, "FiringResult": api.FiringResult{},
+		"FiringResults": api.FiringResults{}, "FiringResult": api.FiringResult{}, "UndoneFirings": api.UndoneFirings{},
 		"RunTotals": api.RunTotals{}, "RunTotal": api.RunTotal{}, "RunTimeline": api.RunTimeline{}, "RunTimeline lanes": api.RunLane{}, "RunSpan": api.RunSpan{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
 		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{}, "Invitation": api.Invitation{}, "Departure": api.Departure{},
