@@ -87,6 +87,9 @@ func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Con
 			action.Detail = "failed: the previous jobs stay in effect, but the host's own settings were reloaded"
 		}
 	}
+	if failure == nil && trigger == TriggerApply {
+		action.Detail = fmt.Sprintf("version %d", a.config.Load().Version)
+	}
 	jobsChanged := failure == nil && a.actions.Compare(&action, old, a.config.Load())
 	requested := trigger == TriggerAPI || trigger == TriggerSignal
 	if jobsChanged || requested {
