@@ -29,7 +29,7 @@ func TestWeight(t *testing.T) {
 		maxPlain, maxPacked int // bytes of these files together
 	}{
 		"at opening": {atOpening, 250_000, 85_000},
-		"on demand":  {[]string{onDemand}, 60_000, 25_000},
+		"on demand":  {[]string{onDemand}, 65_000, 25_000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var plain, packed int

@@ -118,6 +118,7 @@ func agentProxy(agent *api.Client) http.Handler {
 			r.Out.Header.Del(secretHeader)
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			w.Header().Set("Yacron2-Agent-Unreachable", "true") // The page treats this like a connection that has failed.
 			http.Error(w, "the agent is not responding: "+err.Error(), http.StatusBadGateway)
 		},
 		ErrorLog: log.New(io.Discard, "", 0), // The page reports a stream that breaks.

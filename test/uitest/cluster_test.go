@@ -241,28 +241,27 @@ func TestStoreUnreachable(t *testing.T) {
 	p.SeeText(panel, "solo", "etcd", "no quorum (store unreachable)")
 }
 
-// The Why tab of a follower names the node that has skipped a firing.
+// The list of firings on a follower names the node that has skipped a firing.
 func TestWhyOnFollower(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "slow", Command: g.wait(), Policy: "Leader", More: "concurrencyPolicy: Forbid"})
 	p := openAt(t, c.Nodes[1], "/#job/slow/why", browser.Options{})
-	p.SeeText(browser.TestID("why-table"), "Skipped", "Running", "yacron-a")
+	p.SeeText(firingList, "Skipped", "Running", "yacron-a")
 	g.open(t)
 }
 
-// The Why tab shows the result of a firing, not that this node left the firing to the leader.
+// The list shows the result of a firing, not that this node left the firing to the leader.
 func TestWhyShowsTheResultOnAnotherNode(t *testing.T) {
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "backup", Schedule: "*/3 * * * * * *", Command: "echo no space >&2; exit 3", Policy: "Leader"})
 	p := openAt(t, c.Nodes[1], "/#job/backup/why", browser.Options{})
-	table := browser.TestID("why-table")
-	p.SeeText(table, "Failed", "yacron-a", "exited with code 3")
-	if text := p.Text(table); strings.Contains(text, "not-leader") {
+	p.SeeText(firingList, "Failed", "yacron-a", "exited with code 3")
+	if text := p.Text(firingList); strings.Contains(text, "not-leader") {
 		t.Errorf("the table lists this node's decision: %s", text)
 	}
 	p.SeeText(jobPage+" .lead", "Failed")
 	examineEverywhere(t, p, "why-follower")
-	p.Click(table + " tr:has(.is-failed) a")
+	p.Click(firingList + " tr:has(.is-failed) a")
 	p.SeeText(logView, "no space")
 }

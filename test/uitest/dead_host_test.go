@@ -46,7 +46,7 @@ func TestRunOfADeadHostIsGivenUp(t *testing.T) {
 	p.Expect(`/logs: status 503|status of 503.*/logs`) // The output is on the dead node.
 	p.Visit(b.API() + "/#job/backup")
 	p.See(button(jobPage, "give-up-button"))
-	p.Await("the tabs fit into one line", "one('[data-testid=tab-why]').offsetTop === one('[data-testid=tab-output]').offsetTop")
+	p.Await("the tabs fit into one line", "one('[data-testid=tab-firings]').offsetTop === one('[data-testid=tab-output]').offsetTop")
 	examine(t, p, "dead-host-job", "light")
 	fromJobMenu(p, "extra-run-button")
 	p.SeeText("dialog", "The job cannot start", "give up the run first")
@@ -61,7 +61,10 @@ func TestRunOfADeadHostIsGivenUp(t *testing.T) {
 	p.SeeText(toast, "gave up the run on yacron-a")
 
 	p.Tap(button(jobPage, "repair-button"))
-	p.SeeText(repairDialog, "2024", "Check first whether the work was done")
+	p.SeeText(repairDialog, "2024", "Nothing can be repaired now", "whose work may have been done")
+	assert.NotContains(t, p.Text(repairDialog), "-lost", "text of the dialog")
+	p.Tap("#include-lost")
+	p.SeeText(repairDialog, "repairs 1 firing")
 	g.open(t)
 	p.Tap(submit)
 	p.SeeText(jobPage+" .lead", "Done")

@@ -53,13 +53,13 @@ func TestHistory(t *testing.T) {
 	n := c.Nodes[0]
 	command(t, n, "snapshot", "restore", pastRuns(t))
 	p := openAt(t, n, "/#job/export", browser.Options{})
-	const tab = "job-history"
+	const tab = "job-firings"
 	plot := browser.TestID("plot")
 	rows := func(want int, first string) {
 		t.Helper()
-		p.Await(fmt.Sprintf("%d rows from %s", want, first), fmt.Sprintf("all('job-history tbody tr').length === %d && one('job-history tbody a').hash.endsWith('/%s')", want, first))
+		p.Await(fmt.Sprintf("%d rows from %s", want, first), fmt.Sprintf("all('job-firings tbody tr').length === %d && one('job-firings tbody a').hash.endsWith('/%s')", want, first))
 	}
-	p.Click(browser.TestID("tab-history"))
+	p.Click(browser.TestID("tab-firings"))
 	p.SeeText(plot, "No runs in this period")
 	rows(50, "old-0")
 	p.SeeText(tab+" tbody", "Missed", "the agent was not running")
@@ -101,6 +101,8 @@ func TestHistory(t *testing.T) {
 	n.Reload()
 	p.Visit(n.API() + "/#job/export/run/old-899")
 	p.SeeText(jobPage, "There is no such job", "Failed at", "timed out after 5 m")
+	p.Click(jobPage + " a[href^='#runs']")
+	p.SeeText(".all-runs tbody", "export", "Succeeded")
 }
 
 // The search and the download of a run's page cover the whole output, also from another node.
@@ -173,5 +175,5 @@ func TestHistoryOfNameWithStar(t *testing.T) {
 	command(t, n, "job", "run", "-wait", "export")
 	p := openAt(t, n, "/#job/ex*/history", browser.Options{})
 	p.SeeText(".plot .totals", "1 succeeded")
-	p.Await("one run", "all('job-history tbody tr').length === 1")
+	p.Await("one run", "all('job-firings tbody tr').length === 1")
 }

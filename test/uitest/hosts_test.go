@@ -204,7 +204,7 @@ func TestPageOfAHangingEntryOfAnotherHost(t *testing.T) {
 	p.SeeText(anyRow+".trouble", "An earlier run has been running on yacron-b since")
 	p.Click(anyRow + ".trouble")
 	p.SeeText(browser.TestID("about"), "run this on yacron-b: yacron2 job show")
-	p.Click(browser.TestID("tab-why"))
+	p.Click(browser.TestID("tab-firings"))
 	p.SeeText(".verdict", "it would run on yacron-b")
 	p.Press("a")
 	p.SeeText(silenceForm, "Covers 1 job on yacron-b.")

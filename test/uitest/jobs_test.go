@@ -281,6 +281,8 @@ func TestPlannedPause(t *testing.T) {
 	p.Gone(pauseIndicator)
 	examineEverywhere(t, p, "planned")
 	p.ClickButton(planned, "Withdraw")
+	p.SeeText("dialog", "withdraws the pause of backup")
+	p.Click(submit)
 	p.Gone(planned + " li")
 }
 
@@ -394,7 +396,7 @@ func TestOpenByAddress(t *testing.T) {
 	p.SeeText(logView, "dots")
 	p.Click(browser.TestID("run-list") + " a")
 	p.SeeText(logView, "dots", "End of the output of this run.")
-	p.Click(browser.TestID("tab-why"))
+	p.Click(browser.TestID("tab-firings"))
 	p.SeeText(jobPage, "due now, it would run")
 }
 
@@ -481,14 +483,13 @@ func TestMainButtonRepeatsTheFailedFiring(t *testing.T) {
 	command(t, n, "job", "run", "-again", "-at", firing, "export")
 	p := openAt(t, n, "/#job/export", browser.Options{Size: browser.Phone})
 	p.SeeText(logView, "firing "+firing)
-	p.SeeText(jobPage+" .primary", "Run again")
+	p.SeeText(jobPage+" .primary", "Repair")
 	assert.True(t, browser.Eval[bool](p, "one('.line').getBoundingClientRect().bottom < innerHeight"), "the output should be on the first screen")
-	assert.Equal(t, "Run again,Pause,More,Stop", browser.Eval[string](p, "all('job-page > .acts button').filter(visible).map((b) => b.innerText).join()"), "buttons")
+	assert.Equal(t, "Repair …,Pause,More,Stop", browser.Eval[string](p, "all('job-page > .acts button').filter(visible).map((b) => b.innerText).join()"), "buttons")
 	p.Gone(browser.TestID("about") + " code")
 
 	fixed.open(t)
-	p.ClickButton(jobPage, "Run again")
-	p.ClickButton("dialog", "Run")
+	confirm(p, "repair-button")
 	testcluster.Eventually(t, "the repair", lastOutcome(n, "export", "success"))
 	job, err := n.Job("export")
 	testutil.Must(t, err)
@@ -521,14 +522,21 @@ func TestListsOfRunsShowTheErrorLine(t *testing.T) {
 	p.SeeText(".all-runs tbody", "exited with code 1", "ERROR: no such <column>")
 	examineEverywhere(t, p, "error-line")
 	p.Visit(n.API() + "/#job/load/history")
-	p.SeeText("job-history tbody", "ERROR: no such <column>")
+	p.SeeText("job-firings tbody", "ERROR: no such <column>")
 }
 
-func TestSearchNamesItsLimit(t *testing.T) {
+func TestSearchCoversOlderRunsOnRequest(t *testing.T) {
 	t.Parallel()
-	p := open(t, alone(t, testcluster.Job{Name: "import", Schedule: never, Command: "true"}), browser.Options{})
+	n := durable(t, `jobs: [{name: import, schedule: manual, command: 'echo "imported order-$ORDER from the shop"', parameters: [{name: ORDER}]}]`)
+	for order := range 12 {
+		command(t, n, "run", "-wait", "import", "-set", fmt.Sprint("ORDER=", 55501+order))
+	}
+	p := open(t, n, browser.Options{})
 	p.Type(filterBox, "order-55501")
 	p.SeeText("output-search", "Not found", "the last 10 finished runs of each job")
+	p.ClickButton("output-search", "Search older runs")
+	p.SeeText("output-search li", "imported order-55501 from the shop")
+	examineEverywhere(t, p, "older-output")
 }
 
 func TestScriptIsNotCalledACommand(t *testing.T) {

@@ -2,9 +2,11 @@ package uitest
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/lib/browser"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
@@ -86,6 +88,46 @@ func BenchmarkDashboardLabels(b *testing.B) {
 			}
 			testcluster.Report(b, times, 0)
 			b.ReportMetric(browser.Eval[float64](p, "window.yacron2TestUsable"), "ms-to-usable")
+		})
+	}
+}
+
+// The time from the visit until the list, the calendar and the undone firings are painted, for a job with 100,000 firings.
+func BenchmarkDashboardFirings(b *testing.B) {
+	const stopwatch = `new MutationObserver((_, o) => {
+		const painted = (name, selector) => document.querySelector(selector) && (window[name] ??= performance.now());
+		painted('yacron2TestList', 'job-firings tbody tr');
+		painted('yacron2TestCalendar', '.strip');
+	}).observe(document, {childList: true, subtree: true})`
+	const firings = 100_000
+	for _, failsEvery := range []int{1000, 20} {
+		b.Run(fmt.Sprint("failsEvery=", failsEvery), func(b *testing.B) {
+			n := start(b, testcluster.Options{Names: []string{"solo"}, Durable: true}, testcluster.Job{Name: "sync", Schedule: "* * * * *", Command: "true"}).Nodes[0]
+			began := time.Now().Truncate(time.Minute).Add(-firings * time.Minute)
+			records := make([]history.Record, firings)
+			for i := range records {
+				at := began.Add(time.Duration(i) * time.Minute)
+				records[i].Run = &history.Run{
+					ID: fmt.Sprint("run-", i), Job: "sync", Node: "solo", Trigger: "schedule", Attempt: 1,
+					Firing: at, StartedAt: at, FinishedAt: at.Add(time.Second), Outcome: history.Success,
+				}
+				if i%failsEvery == 0 {
+					records[i].Run.Outcome = history.Failure
+				}
+			}
+			restore(b, n, records, began)
+			var lists, calendars []time.Duration
+			for b.Loop() {
+				p := browser.Open(b, browser.Options{})
+				p.Inject(stopwatch)
+				p.Visit(n.API() + "/#job/sync/firings")
+				p.Await("the page is complete", "window.yacron2TestList > 0 && window.yacron2TestCalendar > 0")
+				lists = append(lists, time.Duration(browser.Eval[float64](p, "yacron2TestList")*float64(time.Millisecond)))
+				calendars = append(calendars, time.Duration(browser.Eval[float64](p, "yacron2TestCalendar")*float64(time.Millisecond)))
+				p.Close()
+			}
+			testcluster.Report(b, lists, time.Second)
+			b.ReportMetric(float64(slices.Max(calendars).Milliseconds()), "ms-to-calendar")
 		})
 	}
 }

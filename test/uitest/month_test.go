@@ -70,7 +70,7 @@ func seedMonth(t *testing.T, n *testcluster.Node) {
 }
 
 // restore adds records to the archive of a node, as a snapshot that is complete since began.
-func restore(t *testing.T, n *testcluster.Node, records []history.Record, began time.Time) {
+func restore(t testing.TB, n *testcluster.Node, records []history.Record, began time.Time) {
 	t.Helper()
 	file, err := os.Create(filepath.Join(t.TempDir(), "snapshot"))
 	testutil.Must(t, err)

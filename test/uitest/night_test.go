@@ -60,7 +60,7 @@ func TestBadNight(t *testing.T) {
 
 	p.Press("1")
 	p.Click(row("load"))
-	p.SeeText(jobPage+" .primary", "Retry from here")
+	p.SeeText(jobPage+" .primary", "Repair")
 	p.SeeText(logView, "table is locked", "Standard output is not captured", "captureStdout")
 	examineEverywhere(t, p, "night-step")
 	fixed.open(t)

@@ -43,7 +43,7 @@ func TestRenamedJobIsTheSameJob(t *testing.T) {
 	p.Gone("dialog")
 
 	p.Visit(n.API() + "/#job/old/history")
-	p.Click("job-history tbody tr:last-child a")
+	p.Click("job-firings tbody tr:last-child a")
 	p.SeeText(jobPage+" aside dl", "2023")
 	p.See(jobPage + " > .acts > .primary:enabled")
 

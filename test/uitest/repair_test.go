@@ -1,8 +1,11 @@
 package uitest
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,11 +19,16 @@ import (
 )
 
 var (
-	jobPlan       = browser.TestID("job-plan")
-	planDialog    = browser.TestID("plan-dialog")
 	repairDialog  = browser.TestID("repair-dialog")
 	dismissDialog = browser.TestID("dismiss-dialog")
+	undoneLine    = browser.TestID("undone")
+	orders        = "main > :not([hidden]) " + browser.TestID("orders")
 )
+
+const firingList = "job-firings tbody"
+
+// firingRow is a row in the list of firings. The newest has the number 1.
+func firingRow(number int) string { return fmt.Sprintf("%s tr:nth-child(%d)", firingList, number) }
 
 // yearly is a schedule whose past firings a test can start.
 const yearly = "0 6 1 1 *"
@@ -61,26 +69,28 @@ func TestFirstButtonNeverRepeatsASuccess(t *testing.T) {
 	n.Command("job", "run", "report", "-wait", "-at", firingOf(2024), "-set", "REGION=asia")
 	p := openAt(t, n, "/#job/report", browser.Options{})
 	p.SeeText(jobPage, "0 of the last 1 succeeded")
-	assert.Zero(t, requestsFor(p, "/repair?"), "requests for a plan while one firing is undone")
+	assert.Zero(t, requestsFor(p, "/repair?"), "requests for a plan before the user asks for one")
 	p.Click(button(jobPage, "repair-button"))
 	p.ClickButton(repairDialog, "Change values …")
 	p.See(browser.TestID("rerun-dialog") + " #parameter-REGION")
+	p.SeeText(browser.TestID("rerun-dialog"), "only a trial")
 	p.ClickButton("dialog", "Cancel")
 	p.Click(button(jobPage, "repair-button"))
-	p.SeeText(repairDialog, "firing of", "2024", "REGION=asia")
+	p.SeeText(repairDialog, "1 firing", "2024", "REGION=asia")
 
-	// Someone else repeats the firing in vain, so the dialog asks again.
+	// Someone else repeats the firing in vain, which the user has not seen.
 	failFirings(t, n, "report", 2024)
-	p.Expect(`status (of )?409`)
 	p.Click(submit)
-	p.SeeText(repairDialog, "Not started", "confirm again")
+	p.SeeText(orders, "ended at", "0 of 1 firing done")
+	examineEverywhere(t, p, "repair-changed")
 
+	p.Click(button(jobPage, "repair-button"))
+	p.SeeText(repairDialog, "1 firing")
 	fixed.open(t)
 	command(t, n, "repair", "report", "-auto-approve")
 	p.Click(submit)
-	p.SeeText(repairDialog, "no longer needs a repair")
-	p.See(submit + ":disabled")
-	examineEverywhere(t, p, "repair-changed")
+	p.Gone("dialog")
+	p.SeeText(orders, "ended at", "1 of 1 firing done")
 	p.SeeText(jobPage, "1 of the last 3 succeeded")
 }
 
@@ -94,7 +104,7 @@ func TestFirstButtonOfAPausedJob(t *testing.T) {
 	fixed.open(t)
 	p := openAt(t, n, "/#job/report", browser.Options{})
 	p.Click(button(jobPage, "repair-button"))
-	p.SeeText(repairDialog, "is not repeated", "paused")
+	p.SeeText(repairDialog, "not repeated", "paused")
 	p.ClickButton(repairDialog, "Start it anyway …")
 	p.SeeText(browser.TestID("rerun-dialog"), "firing of", "2024")
 	p.Click(submit)
@@ -106,15 +116,13 @@ func TestPlanOfAJobIsDismissedAsShown(t *testing.T) {
 	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: %q, command: "echo no data >&2; false"}]`, yearly))
 	failFirings(t, n, "report", 2021, 2022, 2023)
 	p := openAt(t, n, "/#job/report", browser.Options{})
-	p.SeeText(jobPlan, "Repair plan for 3 firings", "2021", "2023", "run again", "yacron2 repair report -from "+firingOf(2021))
+	p.SeeText(undoneLine, "3 firings", "2021", "2023")
 	p.SeeText(browser.TestID("repair-commands"), "3 runs have failed since", "2021")
-	examineEverywhere(t, p, "repair-plan")
 	p.Click(button(jobPage, "repair-button"))
-	p.SeeText(repairDialog, "2023", "Earlier firings stay undone", "-from "+firingOf(2021))
-	examineEverywhere(t, p, "repair-firing")
-	p.ClickButton("dialog", "Cancel")
+	p.SeeText(repairDialog, "3 firings, oldest first", "2021", "2023", "run again")
+	examineEverywhere(t, p, "repair-plan")
 
-	p.ClickButton(jobPlan, "Dismiss …")
+	p.ClickButton(repairDialog, "Dismiss …")
 	p.SeeText(dismissDialog, "nobody will repair 3 firings")
 	p.Click(submit)
 	p.See(dismissDialog + " input:user-invalid")
@@ -123,18 +131,17 @@ func TestPlanOfAJobIsDismissedAsShown(t *testing.T) {
 	p.Type(dismissDialog+" input", "<b>too old\r")
 	p.Gone("dialog")
 	assert.Equal(t, map[string]int{"report": 1}, undone(t, n), "the failure that the user has not seen should stay open")
-	p.Gone(jobPlan + " details")
+	p.SeeText(undoneLine, "the firing of", "2024")
 
 	fromJobMenu(p, "dismiss-button")
 	p.Type(dismissDialog+" input", "sent by hand\r")
 	p.SeeText(browser.TestID("job-dismissal"), "Dismissed the firing of", "2024", "sent by hand")
 	examineEverywhere(t, p, "repair-dismissed")
-	p.Click(browser.TestID("tab-why"))
-	p.SeeText(browser.TestID("dismissals"), "sent by hand", "the firings from", "<b>too old")
+	p.Click(browser.TestID("tab-firings"))
+	p.SeeText(firingRow(1), "Dismissed", "sent by hand")
+	p.SeeText(firingRow(4), "Dismissed", "<b>too old")
 	examineEverywhere(t, p, "repair-dismissals")
-	p.Click(browser.TestID("tab-history"))
-	p.SeeText("job-history tbody tr:last-child", "dismissed")
-	p.Click("job-history tbody tr:last-child a")
+	p.Click("job-firings tbody tr:last-child a")
 	p.SeeText(browser.TestID("job-dismissal"), "2021", "<b>too old")
 	p.Press("6")
 	p.SeeText("action-list", "dismiss report", "1 Jan 2023: <b>too old")
@@ -160,28 +167,28 @@ func TestPlanOfTheFilteredJobs(t *testing.T) {
 	examineEverywhere(t, p, "repair-list")
 	assert.Zero(t, requestsFor(p, "/repair?"), "requests for a plan before the user asks for one")
 	p.Click(planButton)
-	p.SeeText(planDialog, "3 firings and 1 manual run", "continue from the step load")
+	p.SeeText(repairDialog, "repairs 3 firings", "a manual run has failed", "continue from the step load")
 	examineEverywhere(t, p, "repair-list-plan")
-	p.ClickButton(planDialog, "Close")
+	p.ClickButton(repairDialog, "Cancel")
 
-	p.Type(filterBox, "publish")
+	p.Type(filterBox, "no such job")
 	p.Gone(planButton)
 	p.Type(filterBox, "load")
 	p.Click(planButton)
-	p.SeeText(planDialog, "covers 1 firing.", "yacron2 repair extract -from "+firingOf(2024))
+	p.SeeText(repairDialog, "repairs 1 firing.", "extract", "2024")
 
 	p.Visit(n.API() + "/?label=team%3Ddb")
 	p.Click(planButton)
-	p.SeeText(planDialog, "yacron2 repair dump -from "+firingOf(2023)+" -to "+firingOf(2024))
-	p.ClickButton(planDialog, "Dismiss …")
+	p.SeeText(repairDialog, "repairs 2 firings", "dump", "vacuum")
+	p.ClickButton(repairDialog, "Dismiss …")
 	p.Type(dismissDialog+" input", "restored from the replica\r")
 	p.Gone("dialog")
 	assert.Equal(t, map[string]int{"extract": 1}, undone(t, n), "firings that are still undone")
 
 	fixed.open(t)
 	p.Visit(n.API() + "/#job/load")
-	p.ClickButton(jobPage, "Retry from here")
-	p.SeeText(repairDialog, "Runs load in the round of", "2024")
+	p.Click(button(jobPage, "repair-button"))
+	p.SeeText(repairDialog, "continue from the step load", "2024")
 	p.Click(submit)
 	testcluster.Eventually(t, "the rest of the round", lastOutcome(n, "publish", "success"))
 	p.Gone("dialog") // The round can end before the page has the answer, and an open dialog disables the shortcuts.
@@ -213,48 +220,136 @@ func TestChainPageNamesAnEarlierRoundThatIsUndone(t *testing.T) {
 	p.Gone(others)
 }
 
-func TestCopiedCommandRepairsThePlanAfterTheNextSuccess(t *testing.T) {
+// Under the default onMissed, a success ends the problem, but the earlier firings stay undone.
+func TestUndoneFiringsOutliveTheNextSuccess(t *testing.T) {
 	t.Parallel()
 	fixed := newGate(t)
 	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: "* * * * * * *", command: "test -e %s"}]`, fixed))
-	p := open(t, n, browser.Options{})
-	p.Click(browser.TestID("plan-button"))
-	p.SeeText(planDialog, "The plan covers")
-	shown := regexp.MustCompile(`(?s)covers (\d+) .*yacron2 ([^\n]+)`).FindStringSubmatch(p.Text(planDialog))
-	require.NotNil(t, shown, "the number of firings and the command")
-
+	p := openAt(t, n, "/#job/report/firings", browser.Options{})
+	p.SeeText(undoneLine, "firings from")
 	fixed.open(t)
-	p.SeeText(planDialog, "Nothing is left to repair")
-	output := n.MustCommand(append(strings.Fields(shown[2]), "-auto-approve")...)
-	assert.Contains(t, output, fmt.Sprintf("Repaired %s of %[1]s ", shown[1]))
+	p.SeeText(undoneLine, "no longer reported")
+	p.See(browser.TestID("calendar-strip") + " .undone")
+	p.Click(undoneLine + " a")
+	p.SeeText(firingRow(1), "Undone", "exited with code 1")
+	examineEverywhere(t, p, "firings-undone")
+
+	list := open(t, n, browser.Options{})
+	list.Click(browser.TestID("plan-button"))
+	list.SeeText(repairDialog, "Nothing is left to repair")
+	list.Choose("#repair-period", browser.Eval[string](list, "one('#repair-period').options[1].value"))
+	list.SeeText(repairDialog, "The agent repairs", "report")
+	list.Close()
+
+	p.ClickButton(browser.TestID("period-actions"), "Repair all …")
+	p.Click(submit)
+	p.SeeText(orders, "ended at")
+	p.Gone(undoneLine + " p")
+	p.Gone(browser.TestID("calendar-strip") + " .undone")
+	p.SeeText(firingRow(1), "Done", "Failed", "Succeeded")
 }
 
-func TestRepairAndDismissalOnSeveralHosts(t *testing.T) {
+func TestOneFiringIsDismissedAlone(t *testing.T) {
 	t.Parallel()
-	fixed := newGate(t)
-	c := start(t, testcluster.Options{Interval: 1, Durable: true},
-		testcluster.Job{Name: "trim", Schedule: yearly, Command: fmt.Sprintf("test -e %s", fixed), More: "clusterPolicy: EveryNode"})
+	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: %q, command: "false"}]`, yearly))
+	failFirings(t, n, "report", 2021, 2022, 2023)
+	p := openAt(t, n, "/#job/report/firings", browser.Options{})
+	p.ClickButton(firingRow(2), "Dismiss …")
+	p.SeeText(dismissDialog, "nobody will repair 1 firing", "2022")
+	p.Type(dismissDialog+" input", "bank holiday\r")
+	p.SeeText(firingRow(2), "Dismissed", "bank holiday")
+	assert.Equal(t, map[string]int{"report": 2}, undone(t, n), "undone firings after the dismissal of a row")
+
+	p.Click(firingRow(3) + " a")
+	p.SeeText(jobPage+" aside", "2021", "Undone")
+	fromJobMenu(p, "dismiss-button")
+	p.SeeText(dismissDialog, "nobody will repair 1 firing", "2021")
+	p.Type(dismissDialog+" input", "too old\r")
+	p.SeeText(undoneLine, "the firing of", "2023")
+	assert.Equal(t, map[string]int{"report": 1}, undone(t, n), "undone firings after the dismissal of a run")
+}
+
+func TestOrderOutlivesItsPage(t *testing.T) {
+	t.Parallel()
+	fixed, first, second := newGate(t), newGate(t), newGate(t)
+	defer second.open(t)
+	script := fmt.Sprintf("test -e %s; case $YACRON2_DATE in 2021*) %s;; *) %s;; esac", fixed, first.wait(), second.wait())
+	n := durable(t, fmt.Sprintf(`jobs: [{name: report, schedule: %q, command: %q}]`, yearly, script))
+	failFirings(t, n, "report", 2021, 2022, 2023)
+	fixed.open(t)
+	p := open(t, n, browser.Options{})
+	p.Click(browser.TestID("plan-button"))
+	p.Click(submit)
+	p.SeeText(orders, "repair of report is in progress", "0 of 3 firings")
+	examineEverywhere(t, p, "order-in-list")
+	p.Close()
+
+	first.open(t)
+	p = openAt(t, n, "/#job/report", browser.Options{})
+	p.SeeText(orders, "is in progress", "1 of 3 firings")
+	p.SeeText(jobPage+" .lead", "Running")
+	examineEverywhere(t, p, "order")
+	p.Click(button(jobPage, "repair-button"))
+	p.SeeText(repairDialog, "wait for the repeat that is in progress")
+	p.ClickButton(repairDialog, "Cancel")
+
+	p.ClickButton(orders, "Stop the repair …")
+	p.Click(submit)
+	p.SeeText(orders, "was stopped")
+	second.open(t)
+	p.SeeText(undoneLine, "the firing of", "2023")
+	p.SeeText(jobPage, "2 of the last 5 succeeded")
+	p.ClickButton(orders, "Close")
+	p.Gone(orders + " .order")
+}
+
+// Hosts with the same error share one condition, which names only the first of them.
+func TestTwoPeopleRepairTheSameHost(t *testing.T) {
+	t.Parallel()
+	fixed, work := newGate(t), filepath.Join(t.TempDir(), "work")
+	c := start(t, testcluster.Options{Interval: 1, Durable: true}, testcluster.Job{
+		Name: "trim", Schedule: yearly, Command: fmt.Sprintf("test -e %s && echo done >>%s", fixed, work), More: "clusterPolicy: EveryNode",
+	})
 	c.AwaitAgreement("yacron-a")
 	a, b := c.Nodes[0], c.Nodes[1]
-	failFirings(t, b, "trim", 2023, 2024)
-	p := openAt(t, a, "/#job/trim", browser.Options{})
-	p.SeeText(jobPlan, "trim on yacron-b", "run again")
-	p.Click(button(jobPage, "repair-button"))
-	p.SeeText(repairDialog, "2024 on yacron-b")
-	failFirings(t, c.Nodes[2], "trim", 2022)
+	failFirings(t, c.Nodes[2], "trim", 2024)
+	failFirings(t, a, "trim", 2023, 2024)
+	testcluster.Eventually(t, "the records", func() error { return testcluster.Expect("hosts", len(undone(t, b)), 2) })
+	ann := openAt(t, b, "/#job/trim/firings/node=yacron-c", browser.Options{})
+	ann.SeeText(undoneLine, "3 firings", "yacron-a, yacron-c")
+	ann.Click(firingRow(1) + " a")
+	bob := openAt(t, b, "/"+browser.Eval[string](ann, "location.hash"), browser.Options{})
+	for _, p := range []*browser.Page{ann, bob} {
+		p.Click(button(jobPage, "repair-button"))
+		p.SeeText(repairDialog, "repairs 1 firing", "trim on yacron-c")
+	}
 	fixed.open(t)
-	p.Click(submit)
-	p.SeeText(browser.TestID("repair-progress"), "2024 on yacron-b succeeded", "Still undone", "2022 on yacron-c", "the failures on yacron-b")
-	p.SeeText(jobPlan, "for 2 firings", "yacron2 repair trim -from "+firingOf(2022)+" -to "+firingOf(2023))
-	examineEverywhere(t, p, "repair-progress")
+	ann.Click(submit)
+	ann.SeeText(orders, "ended at", "1 of 1 firing done")
+	bob.Click(submit)
+	bob.Gone("dialog")
+	testcluster.Eventually(t, "the end of both orders", func() error {
+		list, err := b.Client.Orders(t.Context(), api.Selection{})
+		ended := slices.DeleteFunc(list.Orders, func(o api.Order) bool { return o.State == api.OrderRunning })
+		return cmp.Or(err, testcluster.Expect("ended orders", len(ended), 2))
+	})
+	done, err := os.ReadFile(work)
+	require.NoError(t, err)
+	assert.Equal(t, "done\n", string(done), "the work on yacron-c")
 
-	fromJobMenu(p, "dismiss-button")
-	p.SeeText(dismissDialog, "2 firings", "trim on yacron-b", "trim on yacron-c")
-	p.Type(dismissDialog+" input", "trimmed by hand\r")
-	p.Gone("dialog")
-	p.Press("1")
-	p.SeeText(headline, "All is well")
-	assert.Empty(t, undone(t, a), "firings that are still undone")
+	bob.Click(button(jobPage, "rerun-button"))
+	bob.SeeText("dialog", "on yacron-c", "It has already succeeded")
+
+	// The dismissal of one firing on one host shows on a different node.
+	ann.Visit(b.API() + "/#job/trim/firings/node=yacron-a")
+	ann.SeeText(firingRow(1), "yacron-a", "2024")
+	ann.ClickButton(firingRow(1), "Dismiss …")
+	ann.Type(dismissDialog+" input", "trimmed by hand\r")
+	ann.SeeText(firingRow(1), "Dismissed", "trimmed by hand")
+	ann.ClickButton("job-firings", "Clear")
+	seeCount(ann, firingList+" tr", 3)
+	examineEverywhere(t, ann, "firings-of-hosts")
+	assert.Equal(t, map[string]int{"trim yacron-a": 1}, undone(t, a), "firings that are still undone")
 }
 
 // With a lease backend, the nodes cannot ask each other.
@@ -294,8 +389,8 @@ func TestTokensThatCannotDismiss(t *testing.T) {
 		p.Visit(n.API() + "/")
 		p.Await("the scope is known", "document.body.matches('.may-operate') || text('header-bar').includes('Token: ')")
 		p.Click(browser.TestID("plan-button"))
-		p.SeeText(planDialog, action, "Copy")
-		assert.NotContains(t, p.Text(planDialog), "Dismiss", "the plan for the token %s", token)
+		p.SeeText(repairDialog, action)
+		assert.NotContains(t, p.Text(repairDialog), "Dismiss", "the plan for the token %s", token)
 		p.Close()
 	}
 }

@@ -108,8 +108,8 @@ func TestMonthOfAJob(t *testing.T) {
 	p.SeeText(month, "4 failed", "25 succeeded")
 	examineEverywhere(t, p, "month")
 	p.Click(month + " g:has(.is-failed)")
-	seeCount(p, "job-history tbody tr", 1)
-	p.SeeText("job-history tbody", "Failed")
+	seeCount(p, "job-firings tbody tr", 1)
+	p.SeeText("job-firings tbody", "Failed")
 }
 
 func TestViewThatCannotBeLoaded(t *testing.T) {

@@ -95,7 +95,11 @@ func TestOlderRunIsRepeatedWithItsDate(t *testing.T) {
 
 	// A repair that prints nothing replaces the output of the failure.
 	fixed.open(t)
-	confirm(p, "repair-button")
+	p.Visit(n.API() + "/#job/report/firings")
+	p.ClickButton(firingRow(1), "Repair …")
+	p.Click(submit)
+	p.Gone("dialog")
+	p.Click(browser.TestID("tab-output"))
 	p.SeeText(jobPage, "1 of the last 3 succeeded")
 	command(t, n, "job", "run", "-wait", "report")
 	p.SeeText(logView, "no captured output")
@@ -103,8 +107,10 @@ func TestOlderRunIsRepeatedWithItsDate(t *testing.T) {
 
 	p.Visit(n.API() + "/#job/report/run/" + first.RunID)
 	p.SeeText(logView, "no data")
-	p.Click(button(jobPage, "rerun-button"))
-	p.SeeText("dialog", "firing of", "2024")
+	p.Click(button(jobPage, "repair-button"))
+	p.SeeText("dialog", "2024", "a manual run has succeeded since")
+	p.Click("#include-lost")
+	p.SeeText("dialog", "repairs 1 firing")
 	p.Click(submit)
 	p.SeeText(jobPage, "3 of the last 5 succeeded")
 	job, err := n.Job("report")
@@ -206,6 +212,7 @@ func TestPlannedSilence(t *testing.T) {
 	p.SeeText(browser.TestID("planned"), "backup will be silenced from 12:00", "until 13:00")
 	p.Gone(silenceIndicator)
 	p.ClickButton(browser.TestID("planned"), "Withdraw")
+	p.Click(submit)
 	p.Gone(browser.TestID("planned") + " li")
 	p.Press("6")
 	p.SeeText("action-list", "withdraw backup", "withdrew the silence that was planned from 12:00")

@@ -155,9 +155,9 @@ func TestViewSurvivesSignIn(t *testing.T) {
 	p.SeeText(jobPage, name, "disk full")
 	p.Await("the address names the run", "location.search === '' && location.hash.includes('/run/')")
 
-	p.Click(browser.TestID("tab-history"))
-	p.Choose("job-history [name=status]", "failure")
-	p.Choose("job-history [name=trigger]", "reboot")
+	p.Click(browser.TestID("tab-firings"))
+	p.Choose("job-firings [name=status]", "failure")
+	p.ClickButton("job-firings", "7 days")
 	view := browser.Eval[string](p, "location.href")
 	browser.Eval[string](p, "document.cookie = 'user='")
 	p.SeeText(banner("locked"), "Signed out")
@@ -166,5 +166,5 @@ func TestViewSurvivesSignIn(t *testing.T) {
 	p.ClickButton(banner("locked"), "Sign in")
 	p.Click("#back")
 	p.Await("the same view", "location.href === "+browser.Quote(view))
-	p.SeeText("job-history tbody", "Failed")
+	p.SeeText("job-firings tbody", "Failed")
 }

@@ -56,9 +56,9 @@ func TestPipeline(t *testing.T) {
 	p.SeeText(jobPage, "Waiting: polling until about", "Waits until this succeeds: test -e", "not ready after")
 	assert.Zero(t, browser.Eval[int](p, "document.querySelectorAll('job-page .is-failed').length"), "red elements of a polling job")
 	examineEverywhere(t, p, "job-polling")
-	p.Click(browser.TestID("tab-history"))
-	p.SeeText("job-history tbody", "Not yet")
-	assert.Equal(t, 1, browser.Eval[int](p, "document.querySelectorAll('job-history tbody tr').length"), "rows for the polls")
+	p.Click(browser.TestID("tab-firings"))
+	p.SeeText("job-firings tbody", "Not yet")
+	assert.Equal(t, 1, browser.Eval[int](p, "document.querySelectorAll('job-firings tbody tr').length"), "rows for the polls")
 
 	arrived.open(t)
 	p.Click(browser.TestID("chain-link"))

@@ -91,9 +91,9 @@ var views = []struct {
 		p.Click(browser.TestID("tab-schedule"))
 		p.SeeText(jobPage, "next", "if still running", "allow")
 	}},
-	{"why", func(p *browser.Page) {
+	{"firings", func(p *browser.Page) {
 		p.Click(row("heartbeat"))
-		p.Click(browser.TestID("tab-why"))
+		p.Click(browser.TestID("tab-firings"))
 		p.SeeText(jobPage, "this node leads")
 	}},
 	{"nodes", func(p *browser.Page) { p.Click(browser.TestID("view-nodes")); p.SeeText(panel, "leader") }},

@@ -17,6 +17,7 @@ import { JobList } from './job-list/job-list.js';
 import { JobPage, partNamed } from './job-page/job-page.js';
 import { startKeys } from './shell/shortcuts.js';
 import { takeDashboardSecret } from './api/dashboard-secret.js';
+import { startTakingTurns } from './api/stream-turn.js';
 import { openLinkedView, reloadView } from './routing/deep-links.js';
 import { startNotices } from './shell/desktop-notifications.js';
 import { pref, setPref } from './state/preferences.js';
@@ -100,13 +101,16 @@ function route() {
   document.dispatchEvent(new Event('route'));
 }
 
-/** Loads the schedule sandbox, and opens it. @param {() => void} closed */
-function openSandbox(closed) {
+/** Loads the code of a dialog, and opens it. @param {(loaded: typeof import('./on-demand.js')) => void} open */
+function loadDialog(open) {
   import('./on-demand.js').then(
-    (loaded) => store.link !== 'locked' && loaded.openSandbox(closed), // it must not cover the token dialog
-    () => toast('The sandbox could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
+    (loaded) => store.link !== 'locked' && open(loaded), // it must not cover the token dialog
+    () => toast('The dialog could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
   );
 }
+
+/** @param {() => void} closed */
+const openSandbox = (closed) => loadDialog((loaded) => loaded.openSandbox(closed));
 
 /** Loads the code of a view or a tab if necessary, and returns its element. @param {Element} element */
 function loadCode(element) {
@@ -233,11 +237,16 @@ find(document, '.skip', HTMLElement).addEventListener('click', (event) => {
   event.preventDefault(); // the fragment selects the view
   find(document, 'main', HTMLElement).focus();
 });
+document.addEventListener('open-dialog', (event) => {
+  const { dialog, jobs } = /** @type {CustomEvent<{dialog: 'tail'|'bulk', jobs: string[]}>} */ (event).detail;
+  loadDialog((loaded) => document.querySelector('dialog[open]') || loaded[dialog](jobs)); // The user may have clicked twice.
+});
 addEventListener('hashchange', route);
 addEventListener('popstate', route);
 store.on('day', expireDrawings);
 store.on('jobs', () => followRename() && route());
 startTokens();
 startNotices();
+startTakingTurns();
 store.start();
 route();

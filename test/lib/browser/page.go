@@ -33,6 +33,8 @@ type Options struct {
 	Motion bool
 	// Contrast asks for more contrast.
 	Contrast bool
+	// Beside makes the page a further tab next to a page, with which it shares its storage and its connections.
+	Beside *Page
 }
 
 // Page is one tab, with its own storage and cookies.
@@ -52,7 +54,13 @@ func Open(tb testing.TB, o Options) *Page {
 		tb.Fatal(err)
 	}
 	p := &Page{tb: tb}
-	ctx, cancel := chromedp.NewContext(started, chromedp.WithNewBrowserContext(), chromedp.WithListener(p.problems.observe))
+	options := []chromedp.ContextOption{chromedp.WithListener(p.problems.observe)}
+	if o.Beside != nil {
+		started = o.Beside.ctx
+	} else {
+		options = append(options, chromedp.WithNewBrowserContext())
+	}
+	ctx, cancel := chromedp.NewContext(started, options...)
 	p.ctx = ctx
 	p.close = sync.OnceFunc(func() {
 		if tb.Failed() {

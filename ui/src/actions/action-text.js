@@ -5,7 +5,7 @@ import { when } from '../lib/format.js';
 /** The actions that the filter offers: those on jobs, and then those on the configuration and the cluster. */
 export const verbs = [
   ...['start', 'cancel', 'repair', 'dismiss', 'approve', 'reject', 'pause', 'resume', 'silence', 'unsilence'],
-  ...['withdraw', 'test-reports'],
+  ...['order', 'stop-order', 'withdraw', 'test-reports'],
   ...['reload', 'apply', 'snapshot', 'restore', 'drain', 'undrain', 'invite', 'revoke', 'join', 'leave', 'remove'],
   ...['replace', 'promote', 'demote', 'tag', 'recover'],
 ];

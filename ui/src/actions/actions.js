@@ -9,6 +9,7 @@ import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
 import { count, listed, when } from '../lib/format.js';
 import { activeRuns, pausesOf, problemsOf, skipsFirings } from '../health/job-health.js';
+import { silentHosts } from '../health/node-problems.js';
 import { selects, targetText } from '../lib/name-patterns.js';
 import { attempt } from './results.js';
 import { undoneNote } from './plan-table.js';
@@ -39,6 +40,10 @@ export const overlaps = (job, node) =>
  * @returns {Promise<boolean>}
  */
 export async function confirmStart(job, node, ask = false) {
+  const host = job.host ?? node;
+  if (!skipsFirings(job) && silentHosts(store.cluster, store.problems).includes(host)) {
+    return confirmed('The job cannot start', 'double-dialog', [h('p', {}, isolated(`${host} is not responding.`))], '');
+  }
   if (skipsFirings(job)) {
     const reason = `Its run on ${listed(job.waits_for ?? [])} may still be in progress, and the job allows only one run at a time. If that host is down, give up the run first.`;
     return confirmed('The job cannot start', 'double-dialog', [h('p', {}, isolated(reason))], '');

@@ -6,7 +6,7 @@ import { actionButton, button, h, isolated, redraw, setText } from '../lib/dom.j
 import { count, when } from '../lib/format.js';
 import { mark } from '../health/status-icons.js';
 import { matches } from '../lib/name-patterns.js';
-import { askSilence, beyondToken, noteAndAuthor } from './silences.js';
+import { askSilence, beyondToken, noteAndAuthor, silenceItem } from './silences.js';
 import { drawPlanned, periodsAhead } from './planned-list.js';
 import { immediateEffect, pauseCommand, PlannedEffect } from './pause-preview.js';
 import { split } from '../api/qualified-names.js';
@@ -36,6 +36,7 @@ const replacement = (pause) =>
 class MaintenancePage extends HTMLElement {
   #head = h('h1', { tabindex: '-1' }, 'Pause for maintenance');
   #list = h('ul', { class: 'paused', 'data-testid': 'pauses' });
+  #silences = h('ul', { class: 'paused', 'data-testid': 'silences' });
   #which = h('input', {
     name: 'which',
 
@@ -137,6 +138,7 @@ class MaintenancePage extends HTMLElement {
         }),
       ),
       this.#list,
+      this.#silences,
       this.#planned,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
       h('div', { class: 'halves operates' }, form, this.#preview),
@@ -287,6 +289,7 @@ class MaintenancePage extends HTMLElement {
     const names = [...store.entries.keys()].slice(0, 1000);
     redraw(this.#names, names, () => names.map((value) => h('option', { value })));
     redraw(this.#list, held, () => held.map((pause) => pauseItem(pause, now)));
+    redraw(this.#silences, store.silences, () => store.silences.map((one) => silenceItem(one, actions.unsilence)));
     drawPlanned(this.#planned);
     const heading = h('h2', {}, 'What this does');
     if (chosen.length === 0 || obstacle) {

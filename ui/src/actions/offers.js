@@ -3,24 +3,24 @@
 
 /** @import {Condition, Job, Run, RunningRun, Step} from '../api/types.js' */
 /** @import {Selection} from './undone.js' */
-import { selectionOf, undoneOf } from './undone.js';
+import { selectionOf, selectionOfRun, undoneOf } from './undone.js';
 import { split } from '../api/qualified-names.js';
 import { stopped } from '../chains/chains.js';
 import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-health.js';
 
 /**
- * A start of a past firing that does not depend on a plan. problem is the condition whose remedy the start follows.
+ * A deliberate start of a past firing, which does not depend on a plan. problem is the condition whose remedy it follows.
  * @typedef {{job: string, label: string, firing: string} & (
  *   {kind: 'retry', from: string[]}
  *   | {kind: 'rerun', again: boolean, node?: string, run?: string, problem?: Condition})} Repeat
  */
 
 /**
- * An action, with the identity of the thing that it acts on. A repair has a different offer for the case that the
- * agent cannot repair the firing. The job of a dismissal is '' if it covers the jobs in the list.
+ * An action, with the identity of the thing that it acts on. A repair of one firing also has the Repeat with which the
+ * user can override the plan. The job of a repair or a dismissal is '' if it covers the jobs in the list.
  * @typedef {Repeat | {job: string, label: string} & (
  *   {kind: 'decide', verb: 'Approve'|'Reject', firing: string, again: boolean}
- *   | {kind: 'repair', firing: string, node?: string, problem: Condition, otherwise: Repeat}
+ *   | {kind: 'repair', selection: Selection, otherwise?: Repeat}
  *   | {kind: 'dismiss', selection: Selection, isCleanup?: boolean}
  *   | {kind: 'round'}
  *   | {kind: 'give-up'}
@@ -28,6 +28,8 @@ import { activeRuns, featuredRun, isApproval, problemsOf } from '../health/job-h
  *   | {kind: 'stop', run?: RunningRun}
  *   | {kind: 'drop'})} Offer
  */
+
+/** A run that the user has opened, with the standing of its firing if that is known. @typedef {Partial<Run> & {standing?: string}} Opened */
 
 /** @typedef {{main: Offer, reject?: Offer, extra?: Offer, dismiss?: Offer, giveUp?: Offer, stop?: Offer}} Offers extra: a run that the main action is not */
 
@@ -76,28 +78,51 @@ const givingUp = (job) => ({ kind: 'give-up', label: 'Give up the run', job });
 /** @param {Selection} selection @param {string} [job] @returns {Offer & {kind: 'dismiss'}} */
 export const dismissal = (selection, job = '') => ({ kind: 'dismiss', label: 'Dismiss …', job, selection });
 
+/** @param {Selection} selection @param {string} [job] @param {Repeat} [otherwise] @returns {Offer & {kind: 'repair'}} */
+export const repair = (selection, job = '', otherwise = undefined) => ({
+  kind: 'repair',
+  label: 'Repair …',
+  job,
+  selection,
+  otherwise,
+});
+
+/** Whether only a person can get the work of a firing done. @param {string} [standing] */
+export const isLeft = (standing) => standing === 'undone' || standing === 'unknown';
+
+/** Whether the firing of a run, or a run without a firing, may need a repair or a dismissal. @param {Opened} run */
+const mayBeLeft = ({ standing, outcome }) =>
+  standing ? isLeft(standing) : ['failure', 'lost', 'cancelled'].includes(outcome ?? '');
+
 /**
  * The actions of a job, or of one of its runs.
  * @param {Job} job
- * @param {Partial<Run>} [selected] the run that the user has opened
+ * @param {Opened} [selected]
  * @param {boolean} [isStep] whether the job is part of a chain
  * @returns {Offers}
  */
 export function offersFor(job, selected, isStep = false) {
   const run = { ...extraRun(job.name), label: job.parameters ? 'Run …' : 'Run now', repeated: selected?.run_id };
   const [main = run, reject] = selected ? offersOfRun(job, selected, isStep) : advised(job, isStep);
-  const isDismissible = undoneOf(job).length > 0 || problemsOf(job).some(({ code }) => code === 'skipped');
-  const dismiss = isDismissible ? dismissal(selectionOf(job), job.name) : undefined;
   // With lostAfter, the remedy is to wait, but the user may know that the host is down.
-  const giveUp = job.waits_for && main.kind !== 'give-up' && job.running_on?.some(({ unreachable }) => unreachable);
+  const giveUp = main.kind !== 'give-up' && problemsOf(job).some(({ code }) => code === 'interrupted');
   return {
     main: main.kind === 'run' ? { ...run, node: main.node } : main,
     reject,
     extra: main.kind === 'run' ? undefined : run,
-    dismiss,
+    dismiss: dismissOffer(job, selected),
     giveUp: giveUp ? givingUp(job.name) : undefined,
     stop: stopOffer(job, selected),
   };
+}
+
+/** Dismisses the firing of a run on its host, or else all open problems. @param {Job} job @param {Opened} [selected] */
+function dismissOffer(job, selected) {
+  if (selected) {
+    return mayBeLeft(selected) ? dismissal(selectionOfRun(job, selected), job.name) : undefined;
+  }
+  const isDismissible = undoneOf(job).length > 0 || problemsOf(job).some(({ code }) => code === 'skipped');
+  return isDismissible ? dismissal(selectionOf(job), job.name) : undefined;
 }
 
 /**
@@ -131,12 +156,13 @@ const advised = (job, isStep) =>
 
 /**
  * The button for the remedy of a problem. A remedy that only shows information has none.
- * @param {Job} job
+ * @param {Job} whole
  * @param {Condition} problem
  * @param {boolean} isStep
  * @returns {Offer|undefined}
  */
-function remedyOffer({ name: job, after, remote, running_on: runs }, problem, isStep) {
+function remedyOffer(whole, problem, isStep) {
+  const { name: job, after, remote, running_on: runs } = whole;
   const { kind, code, remedy, undone, node, run_id: run } = problem;
   const { action, at, to, from, steps, lost, again = true } = remedy ?? {};
   const firing = at ?? undone?.last ?? to ?? from ?? '';
@@ -146,8 +172,7 @@ function remedyOffer({ name: job, after, remote, running_on: runs }, problem, is
   switch (action) {
     case 'repair': {
       const hasRoundBegun = isStep && !remote && (kind !== 'missed' || Boolean(after?.length));
-      const otherwise = hasRoundBegun ? retry(job, firing, false) : rerun;
-      return { kind: 'repair', label: otherwise.label, job, firing, node, problem, otherwise };
+      return repair(selectionOf(whole), job, hasRoundBegun ? retry(job, firing, false) : rerun);
     }
     case 'dismiss':
       return {
@@ -174,11 +199,12 @@ function remedyOffer({ name: job, after, remote, running_on: runs }, problem, is
 /**
  * The actions on the firing of a run. They never act on a different firing.
  * @param {Job} job
- * @param {Partial<Run>} run
+ * @param {Opened} run
  * @param {boolean} isStep
  * @returns {Offer[]}
  */
-function offersOfRun(job, { firing, outcome, node, run_id: id }, isStep) {
+function offersOfRun(job, run, isStep) {
+  const { firing, outcome, node, run_id: id } = run;
   const ofRun = problemsOf(job).filter((problem) => problem.run_id === id);
   const offers = ofRun.flatMap((problem) => remedyOffer(job, problem, isStep) ?? []);
   const remedy =
@@ -194,9 +220,12 @@ function offersOfRun(job, { firing, outcome, node, run_id: id }, isStep) {
   if (remedy) {
     return [remedy];
   }
-  return isStep && !job.remote
-    ? [retry(job.name, firing, outcome === 'success')]
-    : [{ kind: 'rerun', label: 'Run again', job: job.name, firing, again: true, node, run: id }];
+  /** @type {Repeat} */
+  const repeat =
+    isStep && !job.remote
+      ? retry(job.name, firing, !mayBeLeft(run))
+      : { kind: 'rerun', label: 'Run again', job: job.name, firing, again: true, node, run: id };
+  return [mayBeLeft(run) ? repair(selectionOfRun(job, run), job.name, repeat) : repeat];
 }
 
 /** @param {Job} job @param {Partial<Run>} [selected] @returns {Offer|undefined} */

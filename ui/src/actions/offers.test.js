@@ -17,8 +17,8 @@ for (const [what, job, want] of [
   ['a missed firing', advised('run', { at: firing }, 'missed'), { kind: 'rerun', label: 'Catch up' }],
   ['a failed step', advised('chain retry', { at: firing }), { kind: 'retry', firing, from: ['load'] }],
   ['a step repaired outside of its round', advised('chain retry', { at: firing, steps: ['mail'] }), { from: ['mail'] }],
-  ['the advice to repair', advised('repair', { from: firing }), { kind: 'repair', label: 'Run again', node: 'b' }],
-  ['several missed firings', advised('repair', { from: older, to: firing }, 'missed'), { label: 'Catch up', firing }],
+  ['the advice to repair', advised('repair', { from: firing }), { kind: 'repair' }],
+  ['several missed firings', advised('repair', { from: older, to: firing }, 'missed'), { kind: 'repair' }],
   ['an overdue chain', advised('chain run', {}, 'overdue'), { kind: 'round' }],
   ['a failure on one host', advised('run', { node: 'b' }), { kind: 'run', node: 'b' }],
   ['a run on a dead host', advised('cancel', { lost: true }), { kind: 'give-up' }],
@@ -47,8 +47,14 @@ const opened = (outcome) => ({ run_id: 'old', firing: older, outcome });
 
 for (const [what, job, run, isStep, want] of [
   ['a success', {}, opened('success'), false, { kind: 'rerun', again: true }],
-  ['a failure before a newer one', advised('run', { at: firing }), opened('failure'), false, { kind: 'rerun' }],
-  ['a failed step', advised('chain retry', { at: firing }), opened('failure'), true, { kind: 'retry' }],
+  [
+    'a repaired failure',
+    advised('run', { at: firing }),
+    { ...opened('failure'), standing: 'done' },
+    false,
+    { kind: 'rerun' },
+  ],
+  ['a repaired step', {}, { ...opened('failure'), standing: 'done' }, true, { kind: 'retry', label: 'Repeat' }],
   ['a rejection', { command: '', awaiting: [firing] }, opened('failure'), true, { kind: 'decide', again: true }],
   ['a round that waits again', { command: '', awaiting: [older, firing] }, opened('failure'), true, { again: false }],
 ]) {
@@ -57,6 +63,25 @@ for (const [what, job, run, isStep, want] of [
     assert.deepEqual(main, { ...main, ...want, firing: older });
   });
 }
+
+for (const [what, run] of [
+  ['a failure', opened('failure')],
+  ['a successful trial', { ...opened('success'), standing: 'undone' }],
+]) {
+  test(`the page of ${what} repairs and dismisses only its own firing and host`, () => {
+    const { main, dismiss } = offersFor(
+      { name: 'load', ...advised('repair', { from: firing }) },
+      { ...run, node: 'c' },
+    );
+    const selection = { jobs: ['load'], node: 'c', from: older, to: older };
+    assert.deepEqual([main.kind, main.selection, dismiss.selection], ['repair', selection, selection]);
+  });
+}
+
+test('a run on a dead host can be given up although it blocks nothing', () => {
+  const job = { name: 'load', health: { conditions: [{ kind: 'failing', code: 'interrupted' }] } };
+  assert.equal(offersFor(job).giveUp.kind, 'give-up');
+});
 
 test('the page of an approved round offers no decision on a different round', () => {
   const { main, reject } = offersFor({ name: 'review', command: '', awaiting: [firing] }, opened('success'), true);

@@ -22,7 +22,7 @@ function question(offer) {
     case 'rerun':
       return askRerun(offer);
     case 'repair':
-      return askRepair(offer, () => question(offer.otherwise));
+      return askRepair(offer, question);
     case 'dismiss':
       return askDismiss(offer);
     case 'give-up':

@@ -1,9 +1,10 @@
 // The rows of a repair plan, and what the agent says about its limits.
 
 /** @import {Job, RepairPlan, RepairWork} from '../api/types.js' */
-import { undoneText } from './undone.js';
+import { firingsText, undoneOf } from './undone.js';
 import { h, isolated, labelledTable } from '../lib/dom.js';
-import { utc, when } from '../lib/format.js';
+import { forPage } from '../lib/agent-text.js';
+import { between, utc, when } from '../lib/format.js';
 import { store } from '../state/store.js';
 
 /** Names a job with its host. @param {{job: string, host?: string}} which */
@@ -17,8 +18,8 @@ function row(work) {
   const cells = [
     h('td', {}, isolated(jobOnHost(work))),
     h('td', {}, `${count.toLocaleString('en')}${more ? '+' : ''}`),
-    h('td', { title: instants.map(utc).join(' to ') }, instants.map((at) => when(at, store.now())).join(' to ')),
-    h('td', {}, isolated(action)),
+    h('td', { title: instants.map(utc).join(' to ') }, between(first, last, store.now())),
+    h('td', {}, isolated(forPage(action, store.now()))),
   ];
   return h('tr', {}, ...cells);
 }
@@ -45,6 +46,6 @@ export function planNotes({ gaps = [], notes = [] }) {
 
 /** Says which firings stay undone if a job gets an extra run, or returns ''. @param {Job} job */
 export function undoneNote(job) {
-  const firings = undoneText(job, store.now());
-  return firings && `An extra run does not repair ${firings}, even if it succeeds.`;
+  const firings = undoneOf(job).flatMap(({ undone }) => (undone ? firingsText(undone, store.now()) : []));
+  return firings.length > 0 ? `An extra run does not repair ${firings.join(', or ')}, even if it succeeds.` : '';
 }

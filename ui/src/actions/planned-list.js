@@ -6,6 +6,7 @@ import { noteAndAuthor } from './silences.js';
 import { mark, silenceMark } from '../health/status-icons.js';
 import { actionButton, h, isolated, redraw } from '../lib/dom.js';
 import { when } from '../lib/format.js';
+import { confirmed } from '../widgets/dialog.js';
 import { store } from '../state/store.js';
 import { targetText } from '../lib/name-patterns.js';
 
@@ -41,6 +42,14 @@ function item(period) {
       ` will be ${kind === 'pause' ? 'paused' : 'silenced'} ${times}`,
       h('div', { class: 'dim' }, noteAndAuthor(period)),
     ),
-    store.mayOperateOn(job ?? match) && actionButton('Withdraw', () => void withdraw(period)),
+    store.mayOperateOn(job ?? match) && actionButton('Withdraw', () => void askWithdraw(period, times)),
   );
+}
+
+/** @param {PlannedPeriod} period @param {string} times */
+async function askWithdraw(period, times) {
+  const effect = h('p', {}, isolated(`This withdraws the ${period.kind} of ${subject(period)} ${times}.`));
+  if (await confirmed(`Withdraw the ${period.kind}?`, 'withdraw-dialog', [effect], 'Withdraw')) {
+    await withdraw(period);
+  }
 }

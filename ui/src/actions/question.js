@@ -3,7 +3,7 @@
 /** @import {Child} from '../lib/dom.js' */
 import { explainFailure, reportResult } from './results.js';
 import { APIError, FailedStart } from '../api/client.js';
-import { h, isolated, replace } from '../lib/dom.js';
+import { h, isolated, redraw, replace } from '../lib/dom.js';
 import { errorText } from '../lib/format.js';
 import { store } from '../state/store.js';
 import { open } from '../widgets/dialog.js';
@@ -24,7 +24,7 @@ import { toast } from '../widgets/toasts.js';
  * @param {string} question.testid
  * @param {string} [question.submit]
  * @param {string} question.failed begins an error message
- * @param {() => Promise<Shown>} load
+ * @param {(reload: () => void) => Promise<Shown>} load reload shows the question again, after the user has changed an option
  */
 export async function ask({ job, title, testid, submit, failed }, load) {
   const body = h('div', { class: 'question' });
@@ -35,10 +35,21 @@ export async function ask({ job, title, testid, submit, failed }, load) {
 
   const updateSubmit = () =>
     body.closest('form')?.querySelector('[type=submit]')?.toggleAttribute('disabled', !shown.send);
+  let loads = 0;
   const show = async () => {
-    shown = await load();
-    replace(body, ...shown.content);
+    const number = ++loads;
+    const loaded = await load(reload);
+    if (number === loads) {
+      shown = loaded;
+      redraw(body, number, () => shown.content);
+      updateSubmit();
+    }
+  };
+  const reload = () => {
+    shown = { content: shown.content }; // The old request does not match the new option.
     updateSubmit();
+    replace(error);
+    show().catch((failure) => replace(error, isolated(explainFailure(failed, failure))));
   };
   /** @param {unknown} failure */
   const explain = async (failure) => {

@@ -1,115 +1,134 @@
-// The dialogs that repair one firing, or dismiss the failures of a plan.
+// The dialogs that repair or dismiss a selection of firings. Both show the agent's plan, and act on exactly that plan.
 
-/** @import {Dismissal, Job, RepairPlan, RepairWork} from '../api/types.js' */
+/** @import {Dismissal, RepairPlan, RepairWork} from '../api/types.js' */
 /** @import {Offer} from './offers.js' */
-/** @import {Shown} from './question.js' */
-import { valuesOfRun } from './earlier-values.js';
+/** @import {Selection} from './undone.js' */
+import { dismissal as dismissalOffer } from './offers.js';
+import { placeOrder } from './orders.js';
 import { jobOnHost, planNotes, planTable } from './plan-table.js';
 import { ask } from './question.js';
-import { amount, planQuery, selectionOf, workOn } from './undone.js';
+import { amount, firingsIn, planQuery } from './undone.js';
 import * as api from '../api/client.js';
-import { nameOn, split } from '../api/qualified-names.js';
-import { dateNote, earlierFirings, paragraph } from '../chains/round-dialogs.js';
-import { chained } from '../chains/stopped-round.js';
+import { nameOn } from '../api/qualified-names.js';
+import { dateNote, paragraph } from '../chains/round-dialogs.js';
 import { button, h } from '../lib/dom.js';
-import { errorText, listed, when } from '../lib/format.js';
-import { valueLines } from '../runs/values.js';
+import { day } from '../lib/periods.js';
+import { count, errorText, listed } from '../lib/format.js';
 import { store } from '../state/store.js';
 
-/** @typedef {Offer & {kind: 'repair'}} Repair */
-/** The plan for one firing. doubt says why its work may have been done. @typedef {{job: Job, work?: RepairWork, doubt?: string, dismissed?: boolean}} Found */
+/** The firings that a plan omits unless the user includes them. @type {Record<'lost'|'paused', string>} */
+const inclusions = {
+  lost: 'Include the firings whose work may have been done. I have checked that it was not.',
+  paused: 'Include the firings that a pause has skipped.',
+};
 
-/** @param {Repair} offer @returns {Promise<Found>} */
-async function findWork({ job: name, firing, node }) {
-  const job = await api.job(name);
-  const host = job.host ?? node;
-  const selection = planQuery({ ...selectionOf(job), node: job.host || store.everywhere(job) ? host : '' });
-  const load = (/** @type {boolean} */ lost) =>
-    api.repairPlan(new URLSearchParams([...selection, ['from', firing], ['to', firing], ['lost', String(lost)]]));
-  // A name with an asterisk also selects other jobs. The work of a chain is listed under its first job.
-  const ofJob = (/** @type {RepairPlan} */ plan) =>
-    workOn(
-      plan.work.filter((one) => chained(job) || one.job === split(job.name).name),
-      host,
-    );
-  const plan = await load(false);
-  const work = ofJob(plan);
-  return work?.state === 'needs-lost'
-    ? { job, work: ofJob(await load(true)), doubt: work.reason }
-    : { job, work, dismissed: plan.dismissed };
+/**
+ * The checkbox that adds some firings to a selection, if the plan has such firings.
+ * @param {keyof typeof inclusions} option
+ * @param {Selection} selection
+ * @param {RepairPlan} plan
+ * @param {() => void} reload
+ */
+function inclusion(option, selection, plan, reload) {
+  const toggle = () => {
+    selection[option] = !selection[option];
+    reload();
+  };
+  const box = h('input', { type: 'checkbox', id: `include-${option}`, checked: selection[option], onchange: toggle });
+  const applies = selection[option] || plan.work.some(({ state }) => state === `needs-${option}`);
+  return applies && h('label', { class: 'check' }, box, inclusions[option]);
 }
 
-/** The values of the runs that a repair repeats. @param {RepairWork} work */
-async function repeatedValues({ steps = [], host, firings = [] }) {
-  const ids = firings[0].run_ids ?? [];
-  // If some steps were missed, the plan does not say which steps the runs belong to.
-  const known = ids.length === steps.length ? ids : [];
-  const values = await Promise.all(known.map((id, i) => valuesOfRun(nameOn(steps[i], host), id)));
-  return values.flatMap(({ set, received }, i) =>
-    valueLines({ set, received }).map(([label, text]) =>
-      paragraph(`${label}${steps.length > 1 ? ` of ${steps[i]}` : ''}: ${text.replaceAll('\n', ', ')}`),
+/** Lets the user extend a selection from the open problems to the last days. @param {Selection} selection @param {() => void} reload */
+function periodChoice(selection, reload) {
+  const options = [1, 7, 28].map((days) =>
+    h(
+      'option',
+      { value: new Date(store.now() - days * day).toISOString() },
+      `Everything undone within ${count(days, 'day')}`,
     ),
   );
+  const choice = h('select', { id: 'repair-period' }, h('option', { value: '' }, 'The open problems'), ...options);
+  choice.addEventListener('change', () => {
+    selection.from = choice.value;
+    reload();
+  });
+  return h('label', {}, 'Firings', choice);
 }
 
-/**
- * @param {Repair} offer
- * @param {Found} found
- * @param {(label: string) => HTMLElement} plainStart returns a button that starts the firing without a plan
- * @returns {Promise<Shown>}
- */
-async function showRepair({ firing, problem }, { job, work, doubt, dismissed }, plainStart) {
-  const which = `${chained(job) ? 'round' : 'firing'} of ${when(firing, store.now(), true)}`;
-  if (work?.state !== 'ready') {
-    const reason = work?.reason ?? (dismissed ? 'it was dismissed' : 'it no longer needs a repair');
-    const mayStart = work && work.state !== 'approval' && work.state !== 'needs-access' && !job.running;
-    return {
-      content: [paragraph(`The ${which} is not repeated: ${reason}.`), mayStart && plainStart('Start it anyway …')],
-    };
-  }
-  const { steps = [], host } = work;
-  const where = host ? ` on ${host}` : '';
-  const effect = chained(job)
-    ? `Runs ${listed(steps)} in the ${which}${where}, and then the later steps. Other steps keep their results.`
-    : `Runs the ${which}${where}.`;
-  return {
-    content: [
-      paragraph(effect),
-      dateNote(job, firing),
-      doubt && paragraph(`Check first whether the work was done, because ${doubt}.`, 'remark'),
-      ...(await repeatedValues(work)),
-      job.parameters && plainStart('Change values …'),
-      ...earlierFirings(problem),
-    ],
-    send: async () => {
-      const { reason = 'started', together } = await api.repair(work);
-      const left = together ? [] : steps.slice(1);
-      return left.length > 0 ? `${reason}, but ${listed(left)} did not start` : reason;
-    },
-  };
-}
-
-/**
- * Asks before a firing is repaired. The agent refuses the repair if the firing may have been started since the question.
- * @param {Repair} offer
- * @param {() => unknown} askPlainly asks about offer.otherwise
- */
-export function askRepair(offer, askPlainly) {
-  const plainStart = (/** @type {string} */ label) => {
-    const start = button(label, () => {
-      start.closest('dialog')?.close();
-      askPlainly();
-    });
-    return h('p', {}, start);
-  };
-  const { job, otherwise } = offer;
-  const [title, submit] =
-    otherwise.kind === 'retry'
-      ? [`Retry from ${job}?`, 'Retry']
-      : [`Run ${job}${otherwise.again ? ' again' : ''}?`, 'Run'];
-  return ask({ job, title, testid: 'repair-dialog', submit, failed: 'Not started' }, async () =>
-    showRepair(offer, await findWork(offer), plainStart),
+/** Says so if a job has changed since the newest failed run of some work. @param {RepairWork} work */
+async function changeNote({ steps: [step] = [], host, firings = [] }) {
+  const [name, id] = [nameOn(step, host), firings.at(-1)?.run_ids?.[0]];
+  const [job, record] = id ? await Promise.all([api.job(name), api.record(name, id)]).catch(() => []) : [];
+  const sums = [job?.checksum, record?.run?.checksum];
+  return (
+    sums.every(Boolean) &&
+    sums[0] !== sums[1] &&
+    paragraph('The command or its files have changed since the failure. The repair runs the present ones.')
   );
+}
+
+/**
+ * Shows the plan for a selection, and orders its repair.
+ * @param {Offer & {kind: 'repair'}} offer
+ * @param {(other: Offer) => unknown} askInstead opens the dialog of a different offer
+ */
+export function askRepair({ job, selection: selected, otherwise }, askInstead) {
+  const selection = { ...selected };
+  const instead = (/** @type {string} */ label, /** @type {Offer} */ other) => {
+    const choice = button(label, () => {
+      choice.closest('dialog')?.close();
+      askInstead(other);
+    });
+    return choice;
+  };
+  /** @type {HTMLElement|undefined} */
+  let period;
+  const title = job ? `Repair ${job}?` : 'Repair these jobs?';
+  const submit = store.may('operate') ? 'Repair' : undefined;
+  return ask({ job, title, testid: 'repair-dialog', submit, failed: 'Not started' }, async (reload) => {
+    const plan = await api.repairPlan(planQuery(selection));
+    const ready = plan.work.filter(({ state }) => state === 'ready');
+    const isBusy = plan.work.some(({ state }) =>
+      ['in-progress', 'repeating', 'approval', 'needs-access'].includes(state),
+    );
+    const repeat = !isBusy && firingsIn(plan.work) <= 1 && otherwise;
+    period ??= periodChoice(selection, reload);
+    const definition = store.entries.get(job)?.job;
+    return {
+      content: [
+        !job && period,
+        paragraph(planSummary(plan, ready)),
+        plan.work.length > 0 && planTable(plan.work),
+        ...planNotes(plan),
+        definition && firingsIn(ready) === 1 && dateNote(definition, ready[0].first),
+        definition && ready.length > 0 && (await changeNote(ready[0])),
+        submit && inclusion('lost', selection, plan, reload),
+        submit && inclusion('paused', selection, plan, reload),
+        h(
+          'p',
+          { class: 'alternatives operates' },
+          repeat && ready.length === 0 && instead('Start it anyway …', repeat),
+          repeat && ready.length > 0 && definition?.parameters && instead('Change values …', repeat),
+          submit && plan.dismissals && instead('Dismiss …', dismissalOffer(selection, job)),
+        ),
+      ],
+      send: ready.length > 0 ? () => placeOrder(plan, selection) : undefined,
+    };
+  });
+}
+
+/** @param {RepairPlan} plan @param {RepairWork[]} ready */
+function planSummary({ work, dismissed }, ready) {
+  if (ready.length > 0) {
+    const order = firingsIn(ready) > 1 ? ', oldest first, and stops a job at its first new failure' : '';
+    const rest = ready.some(({ more }) => more) ? ' The later firings need a further repair.' : '';
+    return `The agent repairs ${count(firingsIn(ready), 'firing')}${order}. It continues if you close this page.${rest}`;
+  }
+  if (work.length > 0) {
+    return 'Nothing can be repaired now.';
+  }
+  return dismissed ? 'Nothing is left to repair, because it was dismissed.' : 'Nothing is left to repair.';
 }
 
 /**
@@ -137,17 +156,22 @@ async function dismissAll(left, note) {
 }
 
 /** Shows the failures of a plan, and asks why nobody will repair them. @param {Offer & {kind: 'dismiss'}} offer */
-export function askDismiss({ job, selection, isCleanup }) {
+export function askDismiss({ job, selection: selected, isCleanup }) {
+  const selection = { ...selected };
   const note = h('input', { maxlength: 500, required: true, pattern: '.*\\S.*', autocomplete: 'off', autofocus: true });
   const title = job ? `Dismiss the failures of ${job}?` : 'Dismiss these failures?';
-  return ask({ job, title, testid: 'dismiss-dialog', submit: 'Dismiss', failed: 'Not dismissed' }, async () => {
+  return ask({ job, title, testid: 'dismiss-dialog', submit: 'Dismiss', failed: 'Not dismissed' }, async (reload) => {
     const plan = await api.repairPlan(planQuery(selection));
     const dismissible = plan.work.filter((work) => work.dismissible);
     const rows = plan.work.map((work) => ({
       ...work,
       action: work.dismissible ? 'dismiss' : `not dismissed: ${work.reason ?? work.action}`,
     }));
-    const table = [rows.length > 0 && planTable(rows, 'Failures'), ...planNotes(plan)];
+    const table = [
+      rows.length > 0 && planTable(rows, 'Failures'),
+      ...planNotes(plan),
+      inclusion('paused', selection, plan, reload),
+    ];
     if (!plan.dismissals) {
       return { content: [paragraph('Nothing can be dismissed now.'), ...table] };
     }

@@ -1,6 +1,7 @@
 // Reports the result of an action. All actions use this module, so that none claims more than the agent has said.
 
 import * as api from '../api/client.js';
+import { forPage } from '../lib/agent-text.js';
 import { errorText } from '../lib/format.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
@@ -40,7 +41,7 @@ export function explainFailure(failed, error) {
   } else if (error instanceof api.APIError && error.status === 401 && !(error instanceof api.LocalOnlyError)) {
     document.dispatchEvent(new CustomEvent('locked'));
   }
-  return `${failed}: ${errorText(error)}`;
+  return `${failed}: ${forPage(errorText(error), store.now())}`;
 }
 
 /**

@@ -138,7 +138,7 @@ export function askSilence(name, node = store.entries.get(name)?.job.host ?? '')
 }
 
 /** @param {Silence} silence @param {(silence: Silence) => Promise<unknown>} end */
-function silenceItem(silence, end) {
+export function silenceItem(silence, end) {
   return h(
     'li',
     {},

@@ -1,9 +1,10 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, FiringResults, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RepairWork, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, Dismissal, FiringResults, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, Order, OrderList, OrderRequest, PlannedPeriod, PlannedResult, Problem, RemovedRun, RepairPlan, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, SearchResult, Silence, SilenceRequest, SilenceResult, Start, UndoneFirings, Why} from './types.js' */
 import { dashboardSecret } from './dashboard-secret.js';
 import { allQualified, nameOn, presentName, qualified, split } from './qualified-names.js';
+import { nextReading, yieldWithoutTurn } from './stream-turn.js';
 import { labelPairs } from '../lib/name-patterns.js';
 import { period as between } from '../lib/periods.js';
 
@@ -146,6 +147,9 @@ async function request(path, init, expected) {
   if (response.type === 'opaqueredirect') {
     throw new SignInError();
   }
+  if (response.headers.has('Yacron2-Agent-Unreachable')) {
+    throw new APIError(0, 'the agent is not responding'); // The response is from yacron2 dashboard.
+  }
   if (!response.ok && response.status !== expected) {
     throw await responseError(response);
   }
@@ -272,9 +276,9 @@ export const definition = (name) => get(jobPath(name, 'definition'));
 export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
-/** @param {string} text @returns {Promise<SearchResult>} */
-export async function search(text) {
-  const result = await get(`output?text=${encodeURIComponent(text)}&coverage=true`);
+/** @param {string} text @param {boolean} isDeep whether to read all stored runs, and not only the recent ones @returns {Promise<SearchResult>} */
+export async function search(text, isDeep) {
+  const result = await get(`output?${isDeep ? 'lines=1000&grep' : 'coverage=true&text'}=${encodeURIComponent(text)}`);
   return { ...result, found: result.found.map(withJobOnNode) };
 }
 /**
@@ -292,11 +296,19 @@ export const calendarFile = async () =>
 export const preview = (query) => get(`schedule/next?${query}`);
 /** @param {string} name @returns {Promise<Why>} */
 export const why = (name) => get(jobPath(name, 'why', everywhere));
-/** @param {string} name @returns {Promise<FiringResults>} */
-export const firingResults = (name) => get(jobPath(name, 'firings', everywhere));
-/** The standing of one firing. @param {string} name @param {string} firing @param {string} node '' unless each node has its own firings @returns {Promise<Why>} */
-export const whyAt = (name, firing, node) =>
-  get(jobPath(name, 'why', [onNode(node), everywhere, `at=${encodeURIComponent(firing)}`].filter(Boolean).join('&')));
+/**
+ * @param {string} name
+ * @param {URLSearchParams} query its node is only for a job of which each node has its own firings
+ * @returns {Promise<FiringResults>}
+ */
+export const firingResults = (name, query) => get(jobPath(name, 'firings', `${everywhere}&${query}`));
+/** @param {string} name @param {string} from @returns {Promise<UndoneFirings>} */
+export const undoneFirings = (name, from) => get(jobPath(name, 'undone', `from=${from}`));
+/** The text of one of a job's files. @param {string} name @param {string} path */
+export async function fileText(name, path) {
+  const { content = '' } = await get(jobPath(name, 'file', `path=${encodeURIComponent(path)}`));
+  return new TextDecoder().decode(Uint8Array.from(atob(content), (byte) => byte.charCodeAt(0)));
+}
 /** @param {string} kinds separated by commas @returns {Promise<OpenProblem[]>} */
 export const openProblems = (kinds) => get(`problems?kind=${kinds}`);
 /** @returns {Promise<Cluster>} */
@@ -386,12 +398,23 @@ export function startFiring(name, firing, parameters, { again = false, node = ''
 }
 /** @param {URLSearchParams} query @returns {Promise<RepairPlan>} */
 export const repairPlan = (query) => get(`repair?${query}`);
-/** Starts the first firing of some work that is ready. @param {RepairWork} work */
-export function repair({ steps = [], host = '', firings: [{ firing, fingerprint }] = [] }) {
-  const [name, ...others] = steps.map((step) => nameOn(step, host));
-  const query = [onNode(host), `if_unchanged=${fingerprint}`, ...others.map(together)];
-  return postAction(jobPath(name, `firings/${encodeURIComponent(firing)}/repair`, query.filter(Boolean).join('&')));
+/** @param {OrderRequest} approved @returns {Promise<Order>} */
+export function createOrder(approved) {
+  // An open dialog may still have the former names of jobs.
+  const work = approved.work.map((one) => {
+    const present = (/** @type {string} */ name) => split(nameOn(name, one.host)).name;
+    return { ...one, job: present(one.job), steps: one.steps?.map(present) };
+  });
+  return post('orders', { ...approved, work });
 }
+/** @param {string} query selects the jobs @returns {Promise<OrderList>} */
+export const orders = (query) => get(`orders?${everywhere}&${query}`);
+/** @param {Order} which @param {string} action @param {string} query */
+const orderPath = ({ id, node }, action, query) => `orders/${encodeURIComponent(id)}${action}?${onNode(node)}&${query}`;
+/** An order with its results. @param {Order} which @param {string} query as in orders @returns {Promise<Order>} */
+export const order = (which, query) => get(orderPath(which, '', query));
+/** @param {Order} which @param {string} query as in orders @returns {Promise<Order>} */
+export const stopOrder = (which, query) => post(orderPath(which, '/stop', query));
 /** @param {Dismissal} dismissal one from a plan, with a note */
 export function dismiss(dismissal) {
   const name = nameOn(dismissal.job, dismissal.host);
@@ -459,12 +482,48 @@ export const reload = () => post('reload', undefined, 422);
 /** @typedef {{id: string, name: string, data: string}} Message */
 
 /**
- * Reads server-sent events until the stream ends.
- * @param {string} path
- * @param {{signal: AbortSignal, after?: string, open?: () => void, take: (messages: Message[]) => void}} options
- *   after: the ID of the last message received; take gets the messages of one chunk
+ * after is the ID of the last message received. take gets the messages of one chunk.
+ * @typedef {{signal: AbortSignal, after?: string, open?: () => void, take: (messages: Message[]) => void}} Reading
  */
-export async function stream(path, { signal, after, open, take }) {
+
+/**
+ * Reads server-sent events until the stream ends. Callers do not notice the pauses of stream-turn.js.
+ * @param {string} path
+ * @param {Reading} reading
+ */
+async function stream(path, { signal, after, open, take }) {
+  for (let isFirst = true; ; isFirst = false) {
+    const [yielded, closed] = [new AbortController(), new AbortController()];
+    try {
+      return await readStream(path, {
+        signal: AbortSignal.any([signal, yielded.signal]),
+        after,
+        open: () => {
+          yieldWithoutTurn(yielded, closed.signal);
+          return isFirst && open?.();
+        },
+        take: (messages) => {
+          after = messages.findLast(({ id }) => id)?.id ?? after;
+          take(messages);
+        },
+      });
+    } catch (error) {
+      if (signal.aborted || !yielded.signal.aborted) {
+        throw error;
+      }
+    } finally {
+      closed.abort();
+    }
+    await nextReading();
+  }
+}
+
+/**
+ * Reads server-sent events from one connection.
+ * @param {string} path
+ * @param {Reading} reading
+ */
+async function readStream(path, { signal, after, open, take }) {
   const dead = new AbortController();
   /** @type {Record<string, string>} */
   const headers = { Accept: 'text/event-stream, application/json;q=0.1' };

@@ -303,6 +303,14 @@
  * @property {string} name
  * @property {Array<FiringResult>} results
  * @property {boolean} [truncated]
+ * @property {string} [next_cursor]
+ */
+
+/**
+ * @typedef {object} UndoneFirings
+ * @property {string} name
+ * @property {Array<Standing>} standings
+ * @property {boolean} [truncated]
  */
 
 /**
@@ -318,6 +326,8 @@
  * @property {Array<Run>} [runs]
  * @property {Array<RunningRun>} [running]
  * @property {StandingName} [standing]
+ * @property {string} [standing_reason]
+ * @property {Dismissal} [dismissal]
  * @property {boolean} [problem]
  * @property {string} [advice]
  * @property {string} [command]
@@ -653,6 +663,7 @@
  * @property {number} [version]
  * @property {Values} [values]
  * @property {Instant} [poll_until]
+ * @property {string} [checksum]
  * @property {string} [cleanup_failure]
  * @property {boolean} [trial]
  * @property {number} [cpu_seconds]
@@ -800,6 +811,7 @@
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
  * @property {Values} [values]
+ * @property {string} [checksum]
  */
 
 /**
@@ -815,6 +827,7 @@
  * @property {Instant} [firing]
  * @property {boolean} [unreachable]
  * @property {Values} [values]
+ * @property {string} [checksum]
  */
 
 /**
@@ -861,6 +874,9 @@
  * @property {boolean} [crontab]
  * @property {number} [delay]
  * @property {string} [route]
+ * @property {string} [checksum]
+ * @property {string} [container]
+ * @property {string} [image]
  * @property {Array<JobFile>} [files]
  * @property {string} [delay_node]
  * @property {"Leader"|"PreferLeader"|"EveryNode"|"Local"} [clusterPolicy]

@@ -1,12 +1,11 @@
 // The dialogs that start a round of a chain, decide on one, or repeat a round or a firing.
 
-/** @import {Chain, Condition, Job, Parameter, Start, Step} from '../api/types.js' */
+/** @import {Chain, Condition, FiringResult, Job, Parameter, Run, Start} from '../api/types.js' */
 /** @import {Child} from '../lib/dom.js' */
 /** @import {Offer} from '../actions/offers.js' */
 /** @import {Shown} from '../actions/question.js' */
 import { startOnOwner } from '../actions/actions.js';
-import { commandLine } from '../actions/command-line.js';
-import { firingsText } from '../actions/undone.js';
+import { resultOf } from '../job-page/firing-results.js';
 import { valuesOfRun } from '../actions/earlier-values.js';
 import { ParameterFields } from '../actions/parameter-fields.js';
 import { ask } from '../actions/question.js';
@@ -34,16 +33,13 @@ export function dateNote(job, firing) {
   );
 }
 
-/** Says how to run the firings that a start of the newest one leaves undone. @param {Condition} [problem] */
-export const earlierFirings = (problem) =>
-  problem?.undone && problem.undone.count > 1
-    ? [
-        paragraph(
-          `Earlier firings stay undone. To run ${firingsText(problem.undone, store.now())} in order, use this command:`,
-        ),
-        commandLine(problem.command),
-      ]
-    : [];
+/** Says that a start of the newest firing of a problem leaves the others undone. @param {Condition} [problem] */
+const earlierFirings = (problem) => (problem?.undone?.count ?? 0) > 1 && paragraph('Earlier firings stay undone.');
+
+/** @param {Parameter[]} [parameters] */
+const trialNote = (parameters = []) =>
+  parameters.length > 0 &&
+  paragraph('If you change a value, the run is only a trial. Its success does not count for the firing.', 'remark');
 
 /** @param {Chain} chain @param {string} name */
 const stepOf = ({ steps }, name) => steps.find((step) => step.name === name);
@@ -63,14 +59,17 @@ function withValues(content, parameters, fields, start) {
   };
 }
 
-/** Warns if a repeat may duplicate work. @param {Step} [step] */
-function repeatWarning(step) {
-  if (step?.state === 'unknown') {
+/** Warns if a repeat may duplicate work. @param {Run|null|undefined} run the last one @param {boolean} [isUnreachable] its node */
+function repeatWarning(run, isUnreachable) {
+  if (isUnreachable) {
     return paragraph('Its node is not responding, so it may still be running there.', 'remark');
   }
-  const { outcome, finished_at: end = '' } = step?.run ?? {};
-  return outcome === 'success' && paragraph(`It has already succeeded, at ${at(end)}.`, 'remark');
+  return run?.outcome === 'success' && paragraph(`It has already succeeded, at ${at(run.finished_at)}.`, 'remark');
 }
+
+/** Identifies the runs of a firing that have begun. @param {FiringResult} [result] */
+const runsOf = ({ runs = [], running = [] } = /** @type {FiringResult} */ ({})) =>
+  String([...runs, ...running].map(({ run_id: id }) => id).sort());
 
 /** Asks before a new round starts, and then shows that round. @param {Offer} offer */
 export function askRound({ job }) {
@@ -103,15 +102,16 @@ export function askRetry({ job, firing, from }) {
     const step = stepOf(round, name);
     const { following, blocked, obstacles } = afterRetry(round.steps, from);
     const then = following.length > 0 ? `, then ${listed(following)}` : '';
+    const parameters = store.entries.get(name)?.job.parameters ?? [];
     const content = [
       paragraph(
         `Runs ${listed(from)}${step?.run ? ' again' : ''} in the round of ${at(firing)}${then}. Other steps keep their results.`,
       ),
       dateNote(store.entries.get(name)?.job, firing),
       blocked.length > 0 && paragraph(`${listed(blocked)} will stay blocked by ${listed(obstacles)}.`, 'remark'),
-      repeatWarning(step),
+      repeatWarning(step?.run, step?.state === 'unknown'),
+      trialNote(parameters),
     ];
-    const parameters = store.entries.get(name)?.job.parameters ?? [];
     return withValues(content, parameters, new ParameterFields(step?.run?.values, true), async (values) => {
       const fingerprint = step?.fingerprint;
       const answer = await api.startFiring(name, firing, values, { again: true, others, fingerprint });
@@ -129,18 +129,28 @@ export function askRerun({ job: name, firing, again, node = '', run, problem }) 
   return ask({ job: name, title, testid: 'rerun-dialog', submit: 'Run', failed }, async () => {
     const job = await api.job(name);
     const host = store.everywhere(job) ? node : '';
-    // The round of this node does not show the runs that belong to a different host.
+    // The round of this node does not show the runs that belong to a different host, so its fingerprint cannot cover them.
     const isElsewhere = job.remote || (host !== '' && host !== store.node);
     const step = isElsewhere ? undefined : stepOf(await api.chain(name, firing), name);
+    const result = await resultOf(job, firing, host);
+    const [active] = result?.running ?? [];
     const fields = new ParameterFields(run && job.parameters ? await valuesOfRun(name, run) : {});
     const content = [
       paragraph(`Runs the firing of ${at(firing)}${host && ` on ${host}`}.`),
       dateNote(job, firing),
-      repeatWarning(step),
+      repeatWarning(
+        result?.runs?.findLast(({ trial }) => !trial),
+        active?.unreachable,
+      ),
+      active && !active.unreachable && paragraph(`It has been running since ${at(active.started_at)}.`, 'remark'),
       job.polls && paragraph('This checks only once. It does not keep polling if the answer is "not yet".', 'remark'),
-      ...earlierFirings(problem),
+      earlierFirings(problem),
+      trialNote(job.parameters),
     ];
-    return withValues(content, job.parameters ?? [], fields, (values) => {
+    return withValues(content, job.parameters ?? [], fields, async (values) => {
+      if (isElsewhere && runsOf(await resultOf(job, firing, host)) !== runsOf(result)) {
+        throw new api.APIError(409, 'the firing has changed', [], 'changed');
+      }
       const start = (/** @type {string} */ on) =>
         api.startFiring(name, firing, values, { again, node: on, fingerprint: step?.fingerprint });
       return host ? start(host) : startOnOwner(job, start);

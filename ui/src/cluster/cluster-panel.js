@@ -13,7 +13,7 @@ import { effectOf, hasBanner, isMissing, isWarning, stopsCluster, unhealthyPeers
 import { askSilence } from '../actions/silences.js';
 import { jobsLink, WorkTable } from './work-table.js';
 import { store } from '../state/store.js';
-import { agreement, allJobs, foldedJobs } from '../health/summary.js';
+import { agreement, allJobs, unsilencedTroubles } from '../health/summary.js';
 
 // A graph with more nodes is unreadable.
 const maxDrawn = 12;
@@ -172,8 +172,7 @@ function headline(cluster, missing) {
   if (store.problems.some(stopsCluster)) {
     return 'The cluster cannot run Leader jobs';
   }
-  const running = foldedJobs().filter(({ job }) => job.running).length;
-  return running > 0 ? `${format.count(running, 'job is', 'jobs are')} running` : 'No job is running';
+  return unsilencedTroubles().length > 0 ? 'The cluster needs attention' : 'The cluster is working';
 }
 
 /** One notice for several missing nodes, which unfolds the notice of each. @param {OpenProblem[]} problems */

@@ -74,11 +74,12 @@ function roleWords(role) {
 }
 
 class RecentEvents extends HTMLElement {
-  /** The newest event that is shown. @type {AgentEvent|null|undefined} */
-  #shown = null;
+  /** The newest event that is shown, or the text that stands for none. @type {AgentEvent|string} */
+  #shown = '';
 
   connectedCallback() {
     store.on('events', () => this.#draw());
+    store.on('link', () => this.#draw());
     this.#draw();
   }
 
@@ -87,15 +88,18 @@ class RecentEvents extends HTMLElement {
       const said = words(event);
       return said ? [{ event, said }] : [];
     });
-    if (rows.at(-1)?.event === this.#shown) {
+    const absence =
+      store.link === 'live' ? 'Nothing has changed since the agent started.' : 'No events have been loaded.';
+    const newest = rows.at(-1)?.event ?? absence;
+    if (newest === this.#shown) {
       return;
     }
-    this.#shown = rows.at(-1)?.event;
+    this.#shown = newest;
     replace(
       this,
       h('h2', {}, 'Events'),
       rows.length === 0
-        ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.')
+        ? h('p', { class: 'dim' }, absence)
         : h(
             'table',
             { class: 'list' },

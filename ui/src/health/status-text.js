@@ -1,6 +1,7 @@
 // Describes the state of a job in a sentence.
 
 /** @import {Condition, Job, Run} from '../api/types.js' */
+import { forPage } from '../lib/agent-text.js';
 import { embedded } from '../lib/text-direction.js';
 import { commandText, count, coarse, duration, listed, span, when } from '../lib/format.js';
 import {
@@ -371,7 +372,7 @@ export function explanation(run, job) {
 export function detail(job) {
   const problem = problemWithoutRecord(job);
   if (problem) {
-    return problem.detail;
+    return forPage(problem.detail, Date.now());
   }
   const last = job.last_run;
   if (last && isApproval(job) && isRejection(last) && (failing(job) || !job.awaiting)) {

@@ -161,5 +161,8 @@ export function headline() {
   if (blocked > 0) {
     return `${count(blocked, 'job is', 'jobs are')} blocked`;
   }
+  if (store.problems.length > 0 || store.list().some(({ job }) => isSilenced(job))) {
+    return 'All is well, except for silenced problems';
+  }
   return store.entries.size + store.groups.size === 0 ? 'No jobs are configured' : 'All is well';
 }

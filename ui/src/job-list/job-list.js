@@ -17,10 +17,11 @@ import { anyPause, condition, healths, isBlocked, isSilenced, missingHost, probl
 import { byHost, orders, sorted } from './job-order.js';
 import { ChainRow, FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { roleOf } from '../cluster/members.js';
-import { openMitigation } from '../actions/bulk-dialog.js';
-import { ListPlan } from '../actions/plan-view.js';
+import { repair } from '../actions/offers.js';
+import { Orders } from '../actions/orders.js';
+import { perform } from '../actions/perform.js';
 import { undoneOf } from '../actions/undone.js';
-import { openTail } from '../output/multi-tail.js';
+import { openLater } from '../widgets/later-dialogs.js';
 import { stopsCluster } from '../health/node-problems.js';
 import { RowMoves } from './row-moves.js';
 import { ignoreClickAfterMove, reactionTime } from '../widgets/misclick-guard.js';
@@ -33,6 +34,11 @@ import { split } from '../api/qualified-names.js';
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow|HostsRow|ChainRow} Row */
 /** A job, a group of hosts, or a chain in the state of its most urgent step. @typedef {Folded & {chain?: ChainSummary}} Listed */
 /** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
+
+const maxNamed = 200;
+
+/** @param {import('../api/types.js').Job} job */
+const hasUndone = (job) => undoneOf(job).length > 0;
 
 /** @param {Entry} entry @param {Condition['kind']} kind */
 const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
@@ -119,27 +125,28 @@ export class JobList extends HTMLElement {
     { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
     ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)),
   );
-  #tail = button('Tail', () => openTail(this.#failing()), {
+  #tail = button('Tail', () => openLater('tail', this.#failing()), {
     title: 'Follow the output of the failing jobs in the list',
     'data-testid': 'tail-button',
   });
-  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
+  #mitigate = button('Start or stop …', () => openLater('bulk', this.#failing()), {
     title: 'Start or cancel the failing jobs in the list, one by one',
     'data-testid': 'mitigate-button',
   });
-  #repair = button('Repair …', () => this.#plan.open(this.#selection()), {
-    title: 'Show the plan for the failed and missed firings of the listed jobs',
+  #repair = button('Repair …', () => perform(repair(this.#selection())), {
+    title: 'Repair or dismiss the failed and missed firings of the listed jobs',
     'data-testid': 'plan-button',
   });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new OutputSearch();
-  #plan = new ListPlan();
+  #orders = new Orders();
 
   connectedCallback() {
     this.append(
       this.#head,
       this.#lead,
+      this.#orders.element,
       this.#day,
       h(
         'div',
@@ -248,10 +255,10 @@ export class JobList extends HTMLElement {
     return sorted(failing, this.query.sort).map((entry) => entry.job.name);
   }
 
-  #undone() {
-    return this.#selected()
-      .map(({ job }) => job)
-      .filter((job) => undoneOf(job).length > 0);
+  /** The selected jobs that a repair covers. A request cannot name very many, so it then names only those with problems. */
+  #repairable() {
+    const jobs = this.#selected().map(({ job }) => job);
+    return jobs.length > maxNamed ? jobs.filter(hasUndone) : jobs;
   }
 
   /** Translates the filters for a repair. The agent knows neither the search nor the states, so these need names. */
@@ -260,9 +267,9 @@ export class JobList extends HTMLElement {
     if (text.trim() === '' && show === 'all' && node === '') {
       return { label };
     }
-    const jobs = this.#undone();
-    // The option -node excludes the jobs that one node runs for the cluster.
-    const arePerHost = jobs.every((job) => job.host || store.everywhere(job));
+    const jobs = this.#repairable();
+    // A node in the selection excludes the jobs that one node runs for the cluster.
+    const arePerHost = jobs.filter(hasUndone).every((job) => job.host || store.everywhere(job));
     return { jobs: [...new Set(jobs.map(({ name }) => split(name).name))], label, node: arePerHost ? node : '' };
   }
 
@@ -555,6 +562,7 @@ export class JobList extends HTMLElement {
   #summary() {
     const list = foldedJobs();
     setText(this.#head, headline());
+    this.#orders.show(store.loaded ? '*' : '');
     drawDayLine(this.#day, list, store.now());
     const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
     const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'skipped', 'over');
@@ -596,7 +604,7 @@ export class JobList extends HTMLElement {
     this.#drawLabels();
     const selected = this.#selected();
     const failing = selected.filter((entry) => entry.failing);
-    this.#repair.hidden = !selected.some(({ job }) => undoneOf(job).length > 0);
+    this.#repair.hidden = this.#repairable().length === 0;
     this.#tail.hidden = failing.length === 0;
     this.#mitigate.hidden = !failing.some(({ job }) => store.mayOperateOn(job.name));
   }

@@ -14,6 +14,7 @@ import { h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.
 import { coarse, count, listed, when } from '../lib/format.js';
 import { isBlocked, pauseOf, runsNowhere, skipsFirings } from '../health/job-health.js';
 import { split } from '../api/qualified-names.js';
+import { forPage } from '../lib/agent-text.js';
 import { detail, scheduleText, sentence, zoneOf } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
 import { store } from '../state/store.js';
@@ -51,7 +52,7 @@ function next({ job, nextAt }, now) {
   if (pauseOf(job)) {
     return ['', 'after the pause'];
   }
-  if (runsNowhere(job)) {
+  if (runsNowhere(job) || store.lacksLeader(job)) {
     return ['', 'stopped'];
   }
   if (job.host_away) {
@@ -306,7 +307,12 @@ export class NodeRow {
       redraw(this.element, node, () => [
         h('span', { class: 'sign' }, node.warning ? mark('lost', true) : mark('failed')),
         h('a', { class: 'name', href: '#nodes' }, isolated(node.name || 'Cluster')),
-        h('p', { class: 'what' }, isolated(node.text, 'text'), node.detail && h('code', {}, isolated(node.detail))),
+        h(
+          'p',
+          { class: 'what' },
+          isolated(node.text, 'text'),
+          node.detail && h('code', {}, isolated(forPage(node.detail, store.now()))),
+        ),
       ]);
     }
   }

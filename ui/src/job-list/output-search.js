@@ -3,7 +3,8 @@
 /** @import {FoundLine} from '../api/types.js' */
 import * as api from '../api/client.js';
 import { plain } from '../output/ansi.js';
-import { h, isolated, redraw, warning } from '../lib/dom.js';
+import { forPage } from '../lib/agent-text.js';
+import { button, h, isolated, redraw, warning } from '../lib/dom.js';
 import { listed, when } from '../lib/format.js';
 import { runAddress } from '../routing/fragments.js';
 import { costly, Resource } from '../state/resource.js';
@@ -12,19 +13,21 @@ import { store } from '../state/store.js';
 const shortest = 3;
 // Milliseconds between the last keystroke and the request.
 const debounce = 400;
-const limit = 20;
+const limit = 50;
 // The limits of GET /output.
-const scope =
-  'The search reads the last 10 finished runs of each job on each node, for up to two seconds. To search a different run, open it from the history of its job.';
+const recentScope = 'The search reads the last 10 finished runs of each job on each node, for up to two seconds.';
+const deepScope = 'The search reads all stored output, newest first, until it has found 1,000 lines.';
 
 export class OutputSearch extends HTMLElement {
   #text = '';
+  /** Whether the user has asked for older runs too. That search is costly, so events do not repeat it. */
+  #isDeep = false;
   /** @type {ReturnType<typeof setTimeout>|undefined} */
   #timer;
   #result = new Resource({
-    ask: api.search,
+    ask: () => api.search(this.#text, this.#isDeep),
     changed: () => this.#draw(),
-    isShown: () => this.checkVisibility(),
+    isShown: () => this.checkVisibility() && !this.#isDeep,
     pace: costly,
   });
 
@@ -37,7 +40,7 @@ export class OutputSearch extends HTMLElement {
     if (this.#text === text) {
       return;
     }
-    this.#text = text;
+    [this.#text, this.#isDeep] = [text, false];
     this.#result.update('');
     this.#draw();
     clearTimeout(this.#timer);
@@ -46,21 +49,31 @@ export class OutputSearch extends HTMLElement {
     }
   }
 
+  #searchOlderRuns() {
+    this.#isDeep = true;
+    this.#result.update('');
+    this.#result.update(this.#text);
+    this.#draw();
+  }
+
   #draw() {
     const [{ answer }, notice] = [this.#result, this.#result.notice('the search in the output')];
-    redraw(this, [answer, notice], () => {
+    redraw(this, [answer, notice, this.#isDeep], () => {
       if (!answer) {
-        return [warning(notice)];
+        return [warning(notice) || (this.#isDeep && h('p', { class: 'dim' }, 'Searching older runs …'))];
       }
-      const { found, omissions = [] } = answer;
-      const absence = `Not found in the output ${omissions.length > 0 ? 'that could be searched' : 'of recent runs'}`;
+      const { found: lines, omissions = [] } = answer;
+      const found = lines.filter((line, i) => lines.findIndex((newer) => newer.run_id === line.run_id) === i);
+      const searched = this.#isDeep ? 'that is stored' : 'of recent runs';
+      const absence = `Not found in the output ${omissions.length > 0 ? 'that could be searched' : searched}`;
       return [
         h('h2', {}, found.length > 0 ? 'In the output' : absence),
         warning(notice),
         h('ul', {}, ...found.slice(0, limit).map((line) => item(line, this.#text))),
         found.length > limit && h('p', { class: 'dim' }, `and ${found.length - limit} more runs`),
-        ...omissions.slice(0, limit).map(warning),
-        h('p', { class: 'dim' }, isolated(scope + unstoredNote())),
+        ...omissions.slice(0, limit).map((text) => warning(forPage(text, store.now()))),
+        h('p', { class: 'dim' }, isolated((this.#isDeep ? deepScope : recentScope) + unstoredNote())),
+        !this.#isDeep && button('Search older runs', () => this.#searchOlderRuns(), { id: 'search-older' }),
       ];
     });
   }

@@ -1,52 +1,38 @@
-// Puts the results of a job's firings into words.
+// What the agent says about one firing of a job, for the views and dialogs that show a single firing.
 
 /** @import {Health} from '../health/job-health.js' */
-/** @import {FiringResult, Job, Run, RunningRun} from '../api/types.js' */
-import { healthOfOutcome } from '../health/job-health.js';
-import { cause, starter } from '../health/status-text.js';
-import { resultName } from '../runs/run-plot.js';
+/** @import {FiringResult, Job} from '../api/types.js' */
+import * as api from '../api/client.js';
+import { store } from '../state/store.js';
 
 /**
- * @typedef {object} ResultText
- * @property {Health} look
- * @property {string} name
- * @property {string} reason
- * @property {string} [run] the ID of the run that the result describes
+ * @param {Job} job
+ * @param {string} firing
+ * @param {string} [node] counts only if each host has its own firings
+ * @returns {Promise<FiringResult|undefined>}
  */
-
-/** @type {Record<string, Health>} */
-const looksWithoutRun = { missed: 'missed', abandoned: 'cancelled', pending: 'waiting', skipped: 'skipped' };
-
-/** @param {FiringResult} firing @param {Job} [job] @returns {ResultText} */
-export function resultText({ result, reason = '', runs = [], running = [] }, job) {
-  const [active, ended] = [running.at(-1), runs.at(-1)];
-  if (active) {
-    return ofRunning(active, job);
-  }
-  if (ended?.outcome === result) {
-    return ofRun(ended, job);
-  }
-  if (result === 'no-record') {
-    return { look: 'pending', name: 'No record yet', reason: 'the result has not reached this node' };
-  }
-  return { look: looksWithoutRun[result] ?? 'disabled', name: result[0].toUpperCase() + result.slice(1), reason };
+export async function resultOf(job, firing, node = '') {
+  const query = new URLSearchParams({ from: firing, to: firing, ...(store.everywhere(job) && { node }) });
+  return (await api.firingResults(job.name, query)).results.findLast(({ last }) => last);
 }
 
-/** @param {Run|RunningRun} run */
-const attempt = (run) => ((run.attempt ?? 1) > 1 ? `, attempt ${run.attempt}` : '');
+/** @type {Record<string, [Health, string]>} */
+const standings = {
+  done: ['ok', 'Done'],
+  pending: ['waiting', 'Pending'],
+  undone: ['failed', 'Undone'],
+  unknown: ['lost', 'Unknown'],
+  'not-needed': ['disabled', 'Not needed'],
+};
 
-/** @param {Run} run @param {Job} [job] @returns {ResultText} */
-const ofRun = (run, job) => ({
-  look: healthOfOutcome(run.outcome),
-  name: resultName(run.outcome) + attempt(run),
-  reason: cause(run) || `started by ${starter(run, job)}`,
-  run: run.run_id,
-});
-
-/** @param {RunningRun} run @param {Job} [job] @returns {ResultText} */
-const ofRunning = (run, job) => ({
-  look: run.unreachable ? 'lost' : 'running',
-  name: (run.unreachable ? 'Unknown' : 'Running') + attempt(run),
-  reason: run.unreachable ? 'the run started, but its node is not responding' : `started by ${starter(run, job)}`,
-  run: run.run_id,
-});
+/** The icon and the name of a standing, or undefined without one. @param {Partial<FiringResult>} result @returns {[Health, string]|undefined} */
+export function standingOf({ standing, dismissal, code, result, problem }) {
+  if (dismissal) {
+    return ['disabled', 'Dismissed'];
+  }
+  // A person has intended these, so the page does not count them among the undone firings.
+  if (standing === 'undone' && !problem && (code === 'paused' || result === 'cancelled')) {
+    return code === 'paused' ? ['paused', 'Undone, paused'] : ['cancelled', 'Undone, cancelled'];
+  }
+  return standings[standing ?? ''];
+}

@@ -88,8 +88,7 @@ export class JobButtons {
     setText(this.#main, main?.label ?? 'Run now');
     this.#main.className = `primary ${main?.kind === 'decide' ? 'approves' : 'operates'}`;
     this.#main.dataset['testid'] = `${main?.kind ?? 'no'}-button`;
-    const kind = main?.kind === 'repair' ? main.otherwise.kind : main?.kind;
-    this.#main.disabled = !main || (['run', 'rerun', 'round'].includes(kind ?? '') && !canRun);
+    this.#main.disabled = !main || (['run', 'rerun', 'round'].includes(main.kind) && !canRun);
     this.element.classList.toggle('not-covered', !store.mayOperateOn(job.name));
     this.#reject.hidden = !reject;
     const mayChangePause = !paused || actions.mayResume(job);

@@ -4,6 +4,7 @@
 import { commandLine } from '../actions/command-line.js';
 import { runAddress } from '../routing/fragments.js';
 import { h, isolated } from '../lib/dom.js';
+import { forPage } from '../lib/agent-text.js';
 import { count, when } from '../lib/format.js';
 import { problemLooks } from '../health/job-health.js';
 import { heldUp } from '../health/node-problems.js';
@@ -28,12 +29,14 @@ export function conditionLines(job, conditions, now, shownRun) {
   return conditions.flatMap((condition, i) => {
     const { kind, detail, node, run_id: run, blocks, advice, command, silenced, error_line: line } = condition;
     const finding = several
-      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}${line ? `: ${line}` : ''}.`
-      : delay(condition, now);
+      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${forPage(detail, now)}${line ? `: ${line}` : ''}.`
+      : '';
     const link =
       run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
-    const text = [isolated(finding + streak(condition, now) + heldUp(blocks)), ' ', link];
+    const text = [isolated(finding + delay(condition, now) + streak(condition, now) + heldUp(blocks)), ' ', link];
     const isRepeated = conditions.slice(0, i).some((other) => other.command === command);
-    return isRepeated ? [h('p', {}, ...text)] : [h('p', {}, ...text, ` ${advice}:`), commandLine(command)];
+    // The buttons carry out a repair or a dismissal, on the agent that the page shows.
+    const hasButton = ['repair', 'dismiss'].includes(condition.remedy?.action ?? '');
+    return isRepeated || hasButton ? [h('p', {}, ...text)] : [h('p', {}, ...text, ` ${advice}:`), commandLine(command)];
   });
 }

@@ -1,10 +1,10 @@
-// The page of one job: state, output, attempts, history, schedule and decisions. Each run has a URL
+// The page of one job: state, output, attempts, firings, schedule and definition. Each run has a URL
 // that works on every node.
 
 /** @import {Entry} from '../state/store.js' */
-/** @import {Chain, Dismissal, Job, Pause, Run, Runs} from '../api/types.js' */
+/** @import {Chain, FiringResult, Job, Pause, Run, Runs} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
-import { chainAddress, jobAddress, runAddress, segments } from '../routing/fragments.js';
+import { chainAddress, jobAddress, runAddress, runsAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { plain } from '../output/ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText, warning } from '../lib/dom.js';
@@ -15,14 +15,15 @@ import {
   healthOfOutcome,
   nextAttempt,
   pausesOf,
-  problemsOf,
   unusual,
   usual,
 } from '../health/job-health.js';
 import { offersFor } from '../actions/offers.js';
-import { JobPlan } from '../actions/plan-view.js';
-import { undoneText } from '../actions/undone.js';
-import { dismissalItem, dismissalOf } from './dismissals.js';
+import { Orders } from '../actions/orders.js';
+import { dismissalItem, manualDismissal } from './dismissals.js';
+import { resultOf, standingOf } from './firing-results.js';
+import { about, brokenBy, changeSince } from './job-about.js';
+import { undoneFirings } from './undone-firings.js';
 import { JobButtons } from './job-buttons.js';
 import { namesakes, namesakesSentence, namesakesTable } from './namesakes.js';
 import { roundValues } from '../chains/round-values.js';
@@ -47,23 +48,25 @@ import { summarise } from '../chains/chain-summary.js';
 import { downstream } from '../chains/chains.js';
 import { chained } from '../chains/stopped-round.js';
 import { drawSilencesOf, noteAndAuthor } from '../actions/silences.js';
-import { Resource } from '../state/resource.js';
+import { Resource, costly } from '../state/resource.js';
 import { store } from '../state/store.js';
 import { otherNotes, valueLines } from '../runs/values.js';
-import { splitURLs } from '../lib/find-urls.js';
 
-/** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
+/** @typedef {'output'|'firings'|'schedule'|'definition'} Part */
 /** @type {[Part, string][]} */
 const parts = [
   ['output', 'Output'],
-  ['history', 'History'],
+  ['firings', 'Firings'],
   ['schedule', 'Schedule'],
   ['definition', 'Definition'],
-  ['why', 'Why'],
 ];
 
-/** The tab that a segment of the address selects. @param {string} name */
-export const partNamed = (name) => parts.find(([id]) => id === name)?.[0] ?? 'output';
+/** Reports and bookmarks link to the firings by these names. */
+const aliasesOfFirings = ['why', 'history'];
+
+/** The tab that a segment of the address selects. @param {string} name @returns {Part} */
+export const partNamed = (name) =>
+  aliasesOfFirings.includes(name) ? 'firings' : (parts.find(([id]) => id === name)?.[0] ?? 'output');
 
 /** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
 
@@ -75,15 +78,17 @@ export class JobPage extends HTMLElement {
   section = 'output';
   #recent = new Resource({ ask: api.runs, changed: () => this.#draw(), isShown: () => !this.hidden });
   #subject = new Resource({ ask: () => this.#loadSubject(), changed: () => this.#draw(), isShown: () => !this.hidden });
-  /** The list of jobs does not contain their routes and files. */
+  /** The list of jobs does not contain their routes, files, containers and checksums. */
   #details = new Resource({ ask: api.job, changed: () => this.#draw(), isShown: () => !this.hidden });
+  /** Loaded only while the job is failing, for the deployment that has broken it. */
+  #why = new Resource({ ask: api.why, changed: () => this.#draw(), isShown: () => !this.hidden, pace: costly });
 
   #where = h('span', {}, isolated(''));
   #sign = h('span', { class: 'sign' });
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
-  #progress = h('p', { class: 'remark', hidden: true, 'data-testid': 'repair-progress' }, isolated(''));
+  #deployment = h('div', { 'data-testid': 'broken-by' });
   #buttons = new JobButtons(this);
   #values = h('div', { class: 'round-values' });
   #namesakes = h('div', { class: 'namesakes', 'data-testid': 'namesakes' });
@@ -91,7 +96,7 @@ export class JobPage extends HTMLElement {
   #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
   #pauses = h('ul', { class: 'paused', 'aria-label': 'Pauses', hidden: true, 'data-testid': 'job-pauses' });
   #dismissed = h('ul', { class: 'paused', 'aria-label': 'Dismissal', hidden: true, 'data-testid': 'job-dismissal' });
-  #plan = new JobPlan();
+  #orders = new Orders();
   #notices = h('div');
   #chain = h('a', { 'data-testid': 'chain-link' });
   #chainCrumb = h('span', {}, this.#chain, ' / ');
@@ -101,10 +106,9 @@ export class JobPage extends HTMLElement {
   #month = new MonthPlot();
   #views = {
     output: document.createElement('log-view'),
-    history: document.createElement('job-history'),
+    firings: document.createElement('job-firings'),
     schedule: document.createElement('job-schedule'),
     definition: document.createElement('job-definition'),
-    why: document.createElement('job-why'),
   };
   #about = h('dl', { class: 'pairs about', 'data-testid': 'about' });
   #facts = h('dl', { class: 'pairs' });
@@ -138,7 +142,6 @@ export class JobPage extends HTMLElement {
         this.#where,
       ),
       h('div', { class: 'title' }, this.#sign, this.#name),
-      this.#progress,
       this.#lead,
       this.#error,
       this.#buttons.element,
@@ -146,7 +149,9 @@ export class JobPage extends HTMLElement {
       this.#pauses,
       this.#silences,
       this.#dismissed,
-      this.#plan.element,
+      this.#deployment,
+      this.#orders.element,
+      undoneFirings.element,
       this.#split,
       this.#namesakes,
     );
@@ -156,8 +161,8 @@ export class JobPage extends HTMLElement {
       }
     });
     store.on('cluster', () => {
-      if (this.section === 'why' && store.entries.has(this.job)) {
-        this.#views.why.setAttribute('job', this.job);
+      if (this.section === 'firings' && store.entries.has(this.job)) {
+        this.#views.firings.setAttribute('job', this.job);
       }
     });
     store.on('config', () => this.section === 'definition' && this.#fill());
@@ -179,7 +184,9 @@ export class JobPage extends HTMLElement {
     if (job === '') {
       this.#recent.update('');
       this.#details.update('');
-      this.#plan.update();
+      this.#why.update('');
+      this.#orders.show('');
+      undoneFirings.update();
       this.#subject.update('');
       this.#views.output.setAttribute('job', '');
       return;
@@ -202,7 +209,8 @@ export class JobPage extends HTMLElement {
     const job = store.entries.get(this.job)?.job;
     const selected = this.run ? this.#shown(job) : undefined;
     const isUnknown = selected === null && this.#named !== null;
-    return job && !isUnknown ? offersFor(job, selected === null ? {} : selected, chained(job)) : undefined;
+    const opened = this.run ? { ...selected, standing: this.#result?.standing } : undefined;
+    return job && !isUnknown ? offersFor(job, opened, chained(job)) : undefined;
   }
 
   get #runs() {
@@ -214,12 +222,21 @@ export class JobPage extends HTMLElement {
     return this.#subject.answer?.named;
   }
 
+  /** What became of the firing of the run that is shown, unless that run has simply succeeded. */
+  get #result() {
+    const isCurrent = this.#named?.run_id === this.#shown(store.entries.get(this.job)?.job)?.run_id;
+    return isCurrent ? this.#subject.answer?.result : undefined;
+  }
+
   /** Loads the current section. The runs of a removed job can still be read. */
   #fill() {
-    // The link in a report can name a host, as in #job/NAME/why/HOST.
-    const onHost = this.section === 'why' ? nameOn(this.job, segments()[3]) : this.job;
-    if (onHost !== this.job) {
-      location.replace(jobAddress(onHost, 'why'));
+    const [, , part, rest = ''] = segments();
+    if (aliasesOfFirings.includes(part)) {
+      // The link in a report can name a host, as in #job/NAME/why/HOST. Hosts are not known before the jobs are loaded.
+      if (store.loaded) {
+        const query = part === 'history' ? location.hash.split('/').slice(3) : [];
+        location.replace(jobAddress(nameOn(this.job, rest), ['firings', ...query].join('/')));
+      }
       return;
     }
     const there = store.entries.get(this.job);
@@ -232,7 +249,7 @@ export class JobPage extends HTMLElement {
       const link = /** @type {HTMLElement} */ (this.#parts[i]);
       setAttribute(link, 'href', jobAddress(this.job, id === 'output' ? '' : id));
       setAttribute(link, 'aria-current', id === this.section ? 'true' : undefined);
-      link.hidden = !there && id !== 'history' && id !== this.section;
+      link.hidden = !there && id !== this.section;
       this.#views[id].hidden = id !== this.section;
     });
     // An approval has no output.
@@ -241,12 +258,12 @@ export class JobPage extends HTMLElement {
     const label = (isStep && summarise(store.list()).find(({ steps }) => steps.includes(there))?.label) || '';
     this.#chainCrumb.hidden = !isStep;
     redraw(this.#chain, label, () => ['Chain ', isolated(label)]);
-    const readable = there !== undefined || (store.loaded && (this.run !== '' || this.section === 'history'));
+    const readable = there !== undefined || (store.loaded && this.run !== '');
     this.classList.toggle('gone', !there);
     this.#split.hidden = !readable;
     this.#hosts.update(there?.job);
     this.#hosts.element.hidden = this.section !== 'output';
-    this.#month.update(readable && this.section !== 'history' ? this.job : '');
+    this.#month.update(there && this.section !== 'firings' ? this.job : '');
     if (readable) {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
@@ -255,7 +272,9 @@ export class JobPage extends HTMLElement {
     }
     this.#recent.update(there ? this.job : '');
     this.#details.update(there ? this.job : '');
-    this.#plan.update(there?.job);
+    this.#why.update(there?.failing ? this.job : '');
+    this.#orders.show(there ? this.job : '');
+    undoneFirings.update(there?.job);
     this.#subject.update(readable ? JSON.stringify([this.job, this.run]) : '');
     if (!readable || this.section !== 'output') {
       this.#views.output.setAttribute('job', '');
@@ -264,8 +283,8 @@ export class JobPage extends HTMLElement {
   }
 
   /**
-   * Loads the run that is shown, its dismissal, and the round that waits for the decision which the page offers.
-   * @returns {Promise<{named: Any|null|undefined, awaited: Chain|null, dismissal?: Dismissal}>}
+   * Loads the run that is shown, the result of its firing, and the round that waits for the decision which the page offers.
+   * @returns {Promise<{named: Any|null|undefined, awaited: Chain|null, result?: Partial<FiringResult>}>}
    */
   async #loadSubject() {
     const { job: name, run: selected } = this;
@@ -278,12 +297,11 @@ export class JobPage extends HTMLElement {
       location.replace(runAddress(onItsHost, id));
     }
     const round = job?.awaiting?.find((firing) => !selected || firing === named?.firing);
-    const isProblem = job && problemsOf(job).some((problem) => problem.run_id === id);
-    const mayBeDismissed = job && named?.outcome && named.outcome !== 'success' && !isProblem;
+    const needsResult = job && named?.outcome && (named.outcome !== 'success' || named.trial);
     return {
       named,
       awaited: round ? await api.chain(name, round) : null,
-      dismissal: mayBeDismissed ? await dismissalOf(job, named) : undefined,
+      result: needsResult ? await resultOfRun(job, named) : undefined,
     };
   }
 
@@ -337,7 +355,10 @@ export class JobPage extends HTMLElement {
         /** @type {Element} */ (this.#lead.firstElementChild),
         store.loaded && !store.omits(this.job) ? `${ended || ''} ${absence}` : 'Loading …',
       );
-      this.#progress.hidden = true;
+      const runs = h('a', { href: runsAddress('all', { job: split(this.job).name }) }, 'Show its stored runs');
+      const isGone = store.loaded && !store.omits(this.job) && others.length === 0;
+      redraw(this.#notices, [isGone && this.job], () => [isGone && h('p', {}, runs)]);
+      redraw(this.#deployment, null, () => []);
       redraw(this.#facts, run, () => pairs(runFacts(run)));
       return;
     }
@@ -363,13 +384,15 @@ export class JobPage extends HTMLElement {
     const message = plain(older ? explanation(run, job) : notStored || active ? '' : detail(job) || awaitedThing(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
-    const progress = this.run ? '' : repairProgress(job, this.#runs?.runs.at(-1), now);
-    this.#progress.hidden = progress === '';
-    setText(/** @type {Element} */ (this.#progress.firstElementChild), progress);
+    const deployment = this.#why.answer?.fails_since;
+    redraw(this.#deployment, [deployment], () => [
+      deployment && h('p', { class: 'remark' }, isolated(brokenBy(deployment, now))),
+    ]);
+    undoneFirings.draw();
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
     this.#drawPauses(entry, now);
     drawSilencesOf(this.#silences, job);
-    const dismissal = this.#subject.answer?.dismissal;
+    const dismissal = this.#result?.dismissal;
     this.#dismissed.hidden = !dismissal;
     redraw(this.#dismissed, [dismissal], () => [dismissal && dismissalItem(dismissal, now)]);
     const conditions = job.health?.conditions ?? [];
@@ -382,13 +405,14 @@ export class JobPage extends HTMLElement {
       this.#subject.notice('the run') ||
       this.#details.notice('the route and the files');
     redraw(this.#notices, notice, () => [warning(notice)]);
-    const isScript = this.#details.answer?.files?.some(({ script }) => script);
+    const details = this.#details.answer;
+    const [files, change] = [details?.files ?? [], this.section === 'output' ? changeSince(details, run) : ''];
     redraw(
       this.#about,
-      [job.name, job.description, format.commandText(job), job.if, job.finally, job.remote, job.host, isScript],
-      () => about(job, isScript),
+      [job.name, job.description, format.commandText(job), job.if, job.finally, job.remote, job.host, files, change],
+      () => about(job, files, change),
     );
-    const facts = [...runFacts(run, job), ...jobFacts(entry, this.#details.answer?.route)];
+    const facts = [...runFacts(run, job, this.#result), ...jobFacts(entry, details)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
     // Replacing an element while it is pressed would lose the click.
@@ -425,19 +449,13 @@ async function findRun(job, id, known) {
   );
 }
 
-/**
- * After a successful repair, the page shows the next failure. This says so, or returns '' if it does not apply.
- * @param {Job} job
- * @param {Run|undefined} newest the run that has ended last
- * @param {number} now
- */
-function repairProgress(job, newest, now) {
-  const remaining = undoneText(job, now);
-  if (newest?.outcome !== 'success' || !newest.firing || !remaining) {
-    return '';
+/** @param {Job} job @param {Partial<Run>} run @returns {Promise<Partial<FiringResult>|undefined>} */
+async function resultOfRun(job, run) {
+  if (run.firing) {
+    return resultOf(job, run.firing, run.node);
   }
-  const where = store.everywhere(job) ? ` on ${newest.node}` : '';
-  return `The firing of ${format.when(newest.firing, now)}${where} succeeded at ${format.when(newest.finished_at, now)}. Still undone: ${remaining}.`;
+  const dismissal = manualDismissal(await api.why(job.name), run);
+  return dismissal && { standing: 'not-needed', dismissal };
 }
 
 /** Where a job runs, unless the sentence about its failure already says so. @param {Entry} entry */
@@ -464,39 +482,6 @@ function approvalFacts({ name }, { steps }) {
   ];
 }
 
-/** A command, folded if it has several lines. @param {string} command */
-function commandBlock(command) {
-  const lines = command.split('\n').length;
-  const code = h('code', { class: 'command', tabindex: '0' }, command);
-  return lines > 1 ? h('details', {}, h('summary', {}, `Show the script (${lines} lines)`), code) : code;
-}
-
-/** The description of a job, and its condition, command and cleanup. Only web addresses in the description become links. @param {Job} job */
-function about(job, isScript = false) {
-  const { name, description, remote, host } = job;
-  const command = format.commandText(job);
-  const rows = [];
-  if (description) {
-    const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>
-      isURL ? h('a', { href: text, target: '_blank', rel: 'noreferrer', dir: 'ltr' }, text) : text,
-    );
-    rows.push(h('dt', {}, 'Description'), h('dd', {}, h('bdi', {}, ...pieces)));
-  }
-  if (remote) {
-    const reason = `A host does not share its commands, which may contain secrets. To see the command, run this on ${host}: `;
-    const argument = `${name.startsWith('-') ? '-- ' : ''}${format.shellWord(split(name).name)}`;
-    const show = h('code', {}, isolated(`yacron2 job show ${argument}`));
-    rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
-  }
-  const commands = { If: job.if, [isScript ? 'Script' : 'Command']: command, Finally: job.finally };
-  for (const [label, text] of Object.entries(commands)) {
-    if (text) {
-      rows.push(h('dt', {}, label), h('dd', {}, commandBlock(text.trim())));
-    }
-  }
-  return rows;
-}
-
 /** @typedef {[name: string, value: string, title: string]} Fact */
 
 /** @param {Fact[]} facts */
@@ -506,8 +491,9 @@ const pairs = (facts) =>
 /**
  * @param {Any|null} run
  * @param {Job} [job]
+ * @param {Partial<FiringResult>} [result] of its firing
  */
-function runFacts(run, job) {
+function runFacts(run, job, result = {}) {
   /** @type {Fact[]} */
   const list = [];
   if (run) {
@@ -517,6 +503,16 @@ function runFacts(run, job) {
     }
     if (run.firing) {
       list.push(['Firing', format.when(run.firing, store.now(), true), format.utc(run.firing)]);
+    }
+    const standing = run.firing && standingOf(result);
+    if (standing) {
+      list.push(['Standing', standing[1], '']);
+    }
+    if (run.trial) {
+      list.push(['Trial', 'It had other values, so it does not count for the firing', '']);
+    }
+    if (run.version) {
+      list.push(['Version', String(run.version), 'The applied version that defined the job']);
     }
     if (run.started_at) {
       list.push(['Started', format.when(run.started_at, store.now(), true), format.utc(run.started_at)]);
@@ -529,6 +525,9 @@ function runFacts(run, job) {
         '',
       ]);
       list.push(['Result', cause(run) || run.outcome, '']);
+    }
+    if (run.cleanup_failure) {
+      list.push(['Cleanup', run.cleanup_failure, '']);
     }
     if (run.attempt && run.attempt > 1) {
       list.push(['Attempt', String(run.attempt), '']);
@@ -551,9 +550,10 @@ function runFacts(run, job) {
   return list;
 }
 
-/** @param {Entry} entry @param {string} [route] '' if no route selects the job */
-function jobFacts(entry, route) {
+/** @param {Entry} entry @param {Job|null} details */
+function jobFacts(entry, details) {
   const { job } = entry;
+  const { route, container, image } = details ?? {};
 
   /** @type {Fact[]} */
   const list = [['Schedule', scheduleText(job), job.schedule]];
@@ -570,6 +570,8 @@ function jobFacts(entry, route) {
   for (const [name, value] of Object.entries({
     Formerly: job.former_names?.map((former) => split(former).name).join(', '),
     Host: job.host,
+    Container: container,
+    Image: image,
     Splay: splay,
     Waiting: owed,
     Nodes: job.nodes?.join(', '),

@@ -5,11 +5,16 @@ import * as api from '../api/client.js';
 import { Resource, costly } from '../state/resource.js';
 import { h, redraw, warning } from '../lib/dom.js';
 import { day, lastDays, period } from '../lib/periods.js';
-import { recordsOf } from '../runs/record-table.js';
 import { runPlot } from '../runs/run-plot.js';
 import { store } from '../state/store.js';
 
 const days = 30;
+
+/** The parameters that select the records of one job. @param {string} name */
+export function recordsOf(name) {
+  const host = store.entries.get(name)?.job.host;
+  return { name, ...(host && { node: host }) };
+}
 
 /** @param {string} job */
 function ask(job) {
@@ -50,7 +55,7 @@ export class MonthPlot {
    * @param {number} to
    */
   #listRuns(from, to) {
-    const query = new URLSearchParams({ span: `${days}d`, ...period(from, to) });
-    location.hash = jobAddress(this.#job, `history/${query}`);
+    const query = new URLSearchParams({ span: `${days}d`, ...period(from, to - 1) });
+    location.hash = jobAddress(this.#job, `firings/${query}`);
   }
 }

@@ -108,6 +108,22 @@ export function when(instant, now, seconds = false) {
 }
 
 /**
+ * Two times that can be told apart: "02:00 on Fri to 02:00 today", "06:48:10 to 06:48:40". Equal times are named once.
+ * @param {string} first
+ * @param {string} last
+ * @param {number} now
+ */
+export function between(first, last, now) {
+  const hasSeconds = [first, last].some((at) => new Date(at).getSeconds() > 0);
+  const [from, to] = [first, last].map((at) => when(at, now, hasSeconds));
+  if (from === to) {
+    return from;
+  }
+  const namesDay = (/** @type {string} */ text) => text.includes(' ');
+  return `${from} to ${to}${namesDay(from) && !namesDay(to) ? ' today' : ''}`;
+}
+
+/**
  * A countdown: "due", "12 s", "4 min 03 s", "2 h 10 min".
  * @param {number} ms
  */

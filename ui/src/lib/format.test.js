@@ -65,3 +65,11 @@ test('a date depends on the zone, which the browser may not know', () => {
     ['2027-01-03', '2027-01-02', undefined],
   );
 });
+
+test('the ends of a period can be told apart', () => {
+  const at = (day, minute, second = 0) => new Date(2026, 0, day, 6, minute, second).toISOString();
+  const now = Date.parse(at(9, 50));
+  assert.equal(format.between(at(6, 0), at(9, 0), now), '06:00 on Tue to 06:00 today');
+  assert.equal(format.between(at(9, 48, 10), at(9, 48, 40), now), '06:48:10 to 06:48:40');
+  assert.equal(format.between(at(9, 48), at(9, 48), now), '06:48');
+});

@@ -4,6 +4,7 @@
 import * as api from '../api/client.js';
 import { pieces, plain } from './ansi.js';
 import { button, download, h, setAttribute, setText } from '../lib/dom.js';
+import { mayBacktrack } from './backtracking.js';
 import { excerpt } from './excerpt.js';
 import { readRun } from './follow-output.js';
 import { activeRuns, featuredRun } from '../health/job-health.js';
@@ -412,8 +413,7 @@ class LogView extends HTMLElement {
     this.#search.setCustomValidity('');
     if (text) {
       try {
-        // Nested quantifiers can backtrack exponentially and freeze the page.
-        if (regex && /[+*}|][^()]*\)[+*{]/.test(text)) {
+        if (regex && mayBacktrack(text)) {
           throw new Error();
         }
         pattern = new RegExp(regex ? text : text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'giu');

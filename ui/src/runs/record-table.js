@@ -23,25 +23,18 @@ export const recordFilters = () => [
   ['to', 'To', 'datetime-local'],
 ];
 
-/** The parameters that select the records of one job. @param {string} name */
-export function recordsOf(name) {
-  const host = store.entries.get(name)?.job.host;
-  return { name, ...(host && { node: host }) };
-}
-
 export const recordHeads = ['Time', 'Result', 'Duration', 'Node', 'Started by', 'Cause'];
 
 /**
  * @param {RunRecord} record
  * @param {string} job its present name in the dashboard
- * @param {import('../api/types.js').Dismissal} [dismissal] the one that has settled its firing
  * @returns {Child[]}
  */
-export function recordCells({ status, time, run, missed }, job, dismissal) {
+export function recordCells({ status, time, run, missed }, job) {
   const at = when(time, store.now(), true);
   const firings = missed?.count ?? 1;
   const times = firings > 1 ? ` ${firings} times` : '';
-  const result = labelled(healthOfOutcome(status), resultName(status) + times + (dismissal ? ', dismissed' : ''));
+  const result = labelled(healthOfOutcome(status), resultName(status) + times);
   if (!run) {
     const due = h('span', { title: utc(time) }, at);
     return [due, result, null, isolated(missed?.node ?? ''), null, isolated(missed?.reason ?? '')];

@@ -255,14 +255,7 @@ function problemAlerts() {
           kind: 'bad',
           title: `${format.listed(nodes)} ${nodes.length > 1 ? 'are' : 'is'} not responding.`,
           text: '',
-          acts: [
-            [
-              'Show',
-              () => {
-                location.hash = '#jobs';
-              },
-            ],
-          ],
+          acts: look,
         },
       ]
     : [];

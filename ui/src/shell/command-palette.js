@@ -1,7 +1,6 @@
 // The command palette.
 
 import * as actions from '../actions/actions.js';
-import { openMitigation } from '../actions/bulk-dialog.js';
 import { extraRun, stopRun } from '../actions/offers.js';
 import { perform } from '../actions/perform.js';
 import { commandText, when } from '../lib/format.js';
@@ -9,7 +8,7 @@ import { jobAddress } from '../routing/fragments.js';
 import { h, isolated, replace, setAttribute } from '../lib/dom.js';
 import { activeRuns, anyPause, healths, isApproval } from '../health/job-health.js';
 import { openHelp } from './shortcuts-dialog.js';
-import { openTail } from '../output/multi-tail.js';
+import { openLater } from '../widgets/later-dialogs.js';
 import { pref, setPref } from '../state/preferences.js';
 import { openSettings } from './settings-dialog.js';
 import { askSilence, showSilences } from '../actions/silences.js';
@@ -107,12 +106,12 @@ function commands() {
     ]
       .filter(({ names }) => names.length > 0)
       .flatMap(({ what, names }) => [
-        { label: `Tail the ${what} jobs`, hint: `${names.length}`, act: () => openTail(names) },
+        { label: `Tail the ${what} jobs`, hint: `${names.length}`, act: () => openLater('tail', names) },
         {
           label: `Start or stop the ${what} jobs …`,
           hint: `${names.length}`,
           operates: true,
-          act: () => openMitigation(names),
+          act: () => openLater('bulk', names),
         },
       ]),
   ];
@@ -164,9 +163,8 @@ function jobCommands() {
     }
     list.push(
       { label: 'Silence', hint: '', job: name, operates: true, act: () => askSilence(name) },
-      { label: 'History of', hint: '', job: name, act: go('history') },
+      { label: 'Firings of', hint: '', job: name, act: go('firings') },
       { label: 'Schedule of', hint: '', job: name, act: go('schedule') },
-      { label: 'Why', hint: '', job: name, act: go('why') },
       {
         label: 'Copy the command of',
         hint: '',

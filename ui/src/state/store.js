@@ -4,6 +4,7 @@
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
 import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere, skipsFirings } from '../health/job-health.js';
+import { stopsCluster } from '../health/node-problems.js';
 import { isKnown, presentName, split } from '../api/qualified-names.js';
 import { distinctLabels } from '../lib/labels.js';
 import { allows, matches } from '../lib/name-patterns.js';
@@ -278,6 +279,11 @@ class Store {
     return this.cluster?.enabled === true && !job.host && (job.clusterPolicy ?? 'EveryNode') === 'EveryNode';
   }
 
+  /** Whether a job needs a leader, and the cluster cannot elect one. @param {Job} job */
+  lacksLeader(job) {
+    return job.clusterPolicy === 'Leader' && this.problems.some(stopsCluster);
+  }
+
   /** @param {string} node */
   tags(node) {
     return (
@@ -339,8 +345,7 @@ class Store {
         this.refresh();
       }
     });
-    // A hidden page holds no stream: browsers allow few connections to one host, and
-    // forgotten tabs must not use them up.
+    // A hidden page needs no events, unless it shows notifications.
     document.addEventListener('visibilitychange', () => {
       if (!document.hidden) {
         this.#seenAt = Date.now();
@@ -591,6 +596,13 @@ class Store {
    * @param {string} lastID
    */
   #take(events, lastID) {
+    // The agent does not know the ID from which the stream has resumed, so it has restarted and has a new list of events.
+    if (events.some(({ kind, lost }) => kind === 'lost' && lost === 0)) {
+      [this.events, this.#lastID] = [[], ''];
+      this.#unfollow();
+      this.refresh();
+      return;
+    }
     this.#lastID = lastID || this.#lastID;
     this.#onSuccess();
     let [all, cluster, config] = [false, false, false];
@@ -782,7 +794,7 @@ class Store {
    */
   #entryOf(job, order, asked, before) {
     const seconds = job.next_in ?? job.scheduled_in;
-    const willNotRun = job.blocked || job.host_away || runsNowhere(job) || skipsFirings(job);
+    const willNotRun = this.lacksLeader(job) || job.blocked || job.host_away || runsNowhere(job) || skipsFirings(job);
     let nextAt = seconds === null || willNotRun ? null : this.now() + 1000 * seconds;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
