@@ -92,7 +92,7 @@ export const isLeft = (standing) => standing === 'undone' || standing === 'unkno
 
 /** Whether the firing of a run, or a run without a firing, may need a repair or a dismissal. @param {Opened} run */
 const mayBeLeft = ({ standing, outcome }) =>
-  standing ? isLeft(standing) : ['failure', 'lost', 'cancelled'].includes(outcome ?? '');
+  standing && standing !== 'pending' ? isLeft(standing) : ['failure', 'lost', 'cancelled'].includes(outcome ?? '');
 
 /**
  * The actions of a job, or of one of its runs.

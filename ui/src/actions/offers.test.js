@@ -66,6 +66,7 @@ for (const [what, job, run, isStep, want] of [
 
 for (const [what, run] of [
   ['a failure', opened('failure')],
+  ['a failure that is being repaired', { ...opened('failure'), standing: 'pending' }],
   ['a successful trial', { ...opened('success'), standing: 'undone' }],
 ]) {
   test(`the page of ${what} repairs and dismisses only its own firing and host`, () => {
