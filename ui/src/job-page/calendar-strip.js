@@ -9,7 +9,7 @@ import { day } from '../lib/periods.js';
 /** What a day can show. @type {Record<string, [import('../health/job-health.js').Health, string]>} */
 const states = {
   undone: ['failed', 'undone firings'],
-  settled: ['over', 'has failures, but nothing to repair'],
+  settled: ['over', 'failures, but no firing of this day is undone'],
   done: ['ok', 'succeeded'],
   idle: ['disabled', 'no runs'],
 };

@@ -52,7 +52,12 @@ export class HostTable {
    */
   draw(job, current) {
     const [{ answer }, notice] = [this.#totals, this.#totals.notice('the hosts')];
-    const problems = [...(answer?.problems ?? []), ...store.problems];
+    // The job is updated sooner than the table, which must not contradict it.
+    const kinds = problemsOf(job).map(({ kind }) => kind);
+    const problems = [
+      ...(answer?.problems ?? []).filter(({ kind }) => kinds.some((one) => one === kind)),
+      ...store.problems,
+    ];
     const states = answer ? hostStates(job, answer.totals, problems, (host) => isRemoved(store.cluster, host)) : [];
     // Replacing an element while it is pressed would lose the click.
     if (this.element.matches(':active')) {
