@@ -91,7 +91,7 @@ func TestHistory(t *testing.T) {
 	command(t, n, "job", "run", "export")
 	p.SeeText(plot, "952 succeeded")
 	p.SeeText(jobPage, "Done at")
-	browser.Eval[bool](p, "scrollTo(0, 260), true") // The picture shows the calendar and the first rows.
+	browser.Eval[bool](p, "scrollTo(0, 268), true") // The picture shows the calendar and the first rows.
 	examineEverywhere(t, p, "history")
 
 	p.Expect("status 404|status of 404")

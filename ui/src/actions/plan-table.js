@@ -4,7 +4,7 @@
 import { firingsText, undoneOf } from './undone.js';
 import { h, isolated, labelledTable } from '../lib/dom.js';
 import { forPage } from '../lib/agent-text.js';
-import { between, utc, when } from '../lib/format.js';
+import { between, utc } from '../lib/format.js';
 import { store } from '../state/store.js';
 
 /** Names a job with its host. @param {{job: string, host?: string}} which */
@@ -37,9 +37,8 @@ export const planTable = (work, label = 'Repair plan') =>
 
 /** @param {RepairPlan} plan */
 export function planNotes({ gaps = [], notes = [] }) {
-  const at = (/** @type {string} */ instant) => when(instant, store.now());
   return [
-    ...gaps.map(({ from, to, reason }) => `Failures from ${at(from)} to ${at(to)} may be missing: ${reason}.`),
+    ...gaps.map(({ from, to, reason }) => `Failures from ${between(from, to, store.now())} may be missing: ${reason}.`),
     ...notes.map((note) => `${note[0].toUpperCase()}${note.slice(1)}.`),
   ].map((text) => h('p', { class: 'remark' }, isolated(text)));
 }

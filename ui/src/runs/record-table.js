@@ -5,7 +5,7 @@
 /** @import {RunPage, RunRecord} from '../api/types.js' */
 import { runAddress } from '../routing/fragments.js';
 import { h, isolated } from '../lib/dom.js';
-import { duration, listed, utc, when } from '../lib/format.js';
+import { between, duration, listed, utc, when } from '../lib/format.js';
 import { healthOfOutcome } from '../health/job-health.js';
 import { cause, starter, triggers } from '../health/status-text.js';
 import { labelled } from '../health/status-icons.js';
@@ -86,7 +86,7 @@ export function coverageNote({ complete_since: since, gaps = [], catching_up: ca
   if (gaps.length > 0) {
     const periods = gaps.map((gap) => {
       const whose = gap.node ? `for ${gap.node} ` : '';
-      return `${whose}from ${at(gap.from)} to ${at(gap.to)}`;
+      return `${whose}from ${between(gap.from, gap.to, store.now())}`;
     });
     notes.push(`Records may be missing ${listed(periods)}.`);
   }
