@@ -94,7 +94,7 @@ var mayImport = map[string][]string{
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
 	"agent/repair": {"api", "core", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/ledger", "internal/shell", "internal/timing"},
 	"agent/order": {"agent/apirecord", "agent/health", "agent/inspect", "agent/peer", "agent/repair", "api", "core", "election", "scheduler", "scheduler/history",
-		"scheduler/ledger", "internal/jobset", "internal/lists", "internal/shell", "internal/timing"},
+		"scheduler/jobspec", "scheduler/ledger", "scheduler/schedule", "internal/jobset", "internal/lists", "internal/shell", "internal/timing"},
 	"agent/inspect": {"agent/audit", "agent/repair", "internal/jobset", "agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
 		"api", "core", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/version", "internal/wallclock"},
 	"agent/httpapi": {"agent/order", "agent/repair", "internal/jobset", "agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",

@@ -116,6 +116,7 @@ func TestContract(t *testing.T) {
 	x.answers()
 	x.withRecords()
 	x.repairs()
+	x.orders()
 	x.withTokens()
 	x.byAnotherName()
 	x.withoutRoom()
@@ -609,6 +610,8 @@ func (x *contractRun) whileStopping() {
 		got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`)
 		assert.Equal(t, 503, got.status, "status of POST %s while the agent stops", path)
 	}
+	const order = `{"kind": "backfill", "work": [{"job": "other", "firings": [{"firing": "2026-01-01T00:00:00Z"}]}]}`
+	assert.Equal(t, 503, x.exchange(transport, "POST", "/orders", asJSON, order).status, "status of an order while the agent stops")
 	if got := x.exchange(transport, "GET", "/jobs", nil, ""); got.status != 200 {
 		t.Errorf("looking at an agent that stops: %d", got.status)
 	}

@@ -36,11 +36,11 @@ const limitedTokens = `  tokens:
 `
 
 // limitedRequest returns the status and body of a request with the limited token; of a stream, its beginning.
-func (a *testAgent) limitedRequest(method, path string) (int, string) {
+func (a *testAgent) limitedRequest(method, path string, content ...string) (int, string) {
 	a.t.Helper()
 	ctx, cancel := context.WithCancel(a.t.Context())
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, nil)
+	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, strings.NewReader(strings.Join(content, "")))
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -90,6 +90,16 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	queries := map[string]string{
 		"/output": "text=output", "/schedule/next": "schedule=@daily", "/events": "last=100", "/pause": "match=*", "/resume": "match=hidden-*",
 	}
+	backfill := func(job string) string {
+		return `{"kind": "backfill", "again": true, "work": [{"job": "` + job + `", "firings": [{"firing": "2026-01-01T00:00:00Z"}]}]}`
+	}
+	bodies := map[string]string{"POST /orders": backfill("hidden-job")}
+	_, err = a.client.CreateOrder(ctx, api.OrderRequest{ // The routes below get the ID of this order.
+		ID: hidden.RunID, Kind: api.OrderBackfill, Work: []api.OrderWork{{Job: "hidden-never", Firings: []api.OrderFiring{{Firing: api.At(time.Unix(60, 0))}}}},
+	})
+	require.NoError(t, err)
+	status, text := a.limitedRequest("POST", "/orders", backfill("mine-first"))
+	assert.Equal(t, 403, status, "status of an order for a part of a chain, with the body %q", text)
 	for _, op := range description(t).Operations() {
 		for _, name := range []string{"hidden-job", "hidden-dag", "hidden-step", "mine-job", "mine-first"} {
 			own, named := strings.HasPrefix(name, "mine"), strings.Contains(op.Path, "{name}")
@@ -101,7 +111,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 			if strings.Contains(op.Path, "{id}") {
 				path += "&node=node-a"
 			}
-			status, body := a.limitedRequest(op.Method, path)
+			status, body := a.limitedRequest(op.Method, path, bodies[op.Method+" "+op.Path])
 			if strings.Contains(body, "hidden") {
 				t.Errorf("%s %s shows another job: %s", op.Method, path, body)
 			}

@@ -161,3 +161,41 @@ func TestLimitedTokenRepairsOnlyWholeChains(t *testing.T) {
 	assert.Equal(t, api.StartStarted, start.State, "state of the repair of %s", own.Job)
 	assert.NoError(t, team.Dismiss(ctx, dismissal), "dismissing the failure of %s", dismissal.Job)
 }
+
+// orders exchanges the requests about orders.
+func (x *contractRun) orders() {
+	a := startAgent(x.t, `jobs: [{name: j, command: "true", schedule: "0 0 1 1 * 2026"}]`, "")
+	ask := func(method, path, body string, status int, want string) {
+		x.t.Helper()
+		got := x.exchange(a.transport(), method, path, asJSON, body)
+		assert.Equal(x.t, status, got.status, "status of %s %s with %s", method, path, body)
+		assert.Contains(x.t, got.body, want, "body of %s %s", method, path)
+	}
+	const order = `{"id": "one", "kind": "backfill", "work": [{"job": "j", "firings": [{"firing": "2026-01-01T00:00:00Z"}]}]}`
+	for edit, want := range map[[2]string]string{
+		{"backfill", "rerun"}:                    "kind must be",
+		{`"one"`, `"o n e"`}:                     "letters, digits and hyphens",
+		{"00:00Z", "00:00.5Z"}:                   "needs firings",
+		{`"kind"`, `"lost": true, "kind"`}:       "only a repair has lost",
+		{`"job"`, `"steps": ["j"], "job"`}:       "only a repair has steps",
+		{`"kind"`, `"dismissals": [{}], "kind"`}: "needs a note",
+	} {
+		ask("POST", "/orders", strings.Replace(order, edit[0], edit[1], 1), 400, want)
+	}
+	ask("POST", "/orders", `{"kind": "repair", "work": []}`, 400, "from 1 to 100,000 firings")
+	ask("POST", "/orders", strings.Replace(order, `"j"`, `"none"`, 1), 409, "no job 'none'")
+	ask("POST", "/orders", order, 200, `"total":1`)
+	ask("POST", "/orders", order, 409, "an order with this ID exists")
+	testutil.Await(x.t, "the order has ended", func() bool {
+		return strings.Contains(x.exchange(a.transport(), "GET", "/orders/one?wait_ms=1000", asJSON, "").body, `"result":"succeeded"`)
+	})
+	ask("GET", "/orders?scope=cluster&job=j", "", 200, `"state":"finished"`)
+	ask("GET", "/orders?job=other", "", 200, `"orders":[]`)
+	ask("GET", "/orders?scope=world", "", 400, "scope must be")
+	for method, action := range map[string]string{"GET": "", "POST": "/stop"} {
+		ask(method, "/orders/one"+action+"?after=1", "", 200, `"next":1`)
+		ask(method, "/orders/one"+action+"?after=-1", "", 400, "must be numbers")
+		ask(method, "/orders/two"+action, "", 404, "no order 'two'")
+		ask(method, "/orders/one"+action+"?node=nowhere", "", 503, "nowhere")
+	}
+}

@@ -91,8 +91,11 @@ func (h *orderRoutes) admit(author *order.Author, w *api.OrderWork) (job schedul
 		return job, errAskVoter
 	}
 	for _, name := range append(slices.Clip(w.Steps), w.Job) {
+		if !author.Jobs.Match(name) {
+			return job, errLimited
+		}
 		var exists bool
-		if job, exists = h.catalog.JobAsOf(name, w.Host, time.Now()); !exists || !author.Jobs.Match(name) {
+		if job, exists = h.catalog.JobAsOf(name, w.Host, time.Now()); !exists { // A 404 would mean that the agent is too old.
 			return job, conflict("no job " + quoteName(name) + " is known")
 		}
 		if err := cmp.Or(h.checkRights(author.Jobs, &job), h.catalog.admitOwnJob(author.Jobs, name)); err != nil {
