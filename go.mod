@@ -21,6 +21,7 @@ require (
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/yamux v0.1.2
 	github.com/hiddeco/sshsig v0.6.0
+	github.com/klauspost/compress v1.21.1
 	github.com/mitchellh/cli v1.1.5
 	github.com/moby/moby/api v1.57.1
 	github.com/moby/moby/client v0.6.4

@@ -3,13 +3,14 @@ package output
 import (
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"encoding/binary"
 	"errors"
 	"io"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/klauspost/compress/gzip" // It decompresses several times as fast as the standard library.
 
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -132,16 +133,36 @@ const (
 	maxMember = 4 * blockSize
 )
 
-// compressors are shared, because each takes a megabyte.
-var compressors = sync.Pool{New: func() any {
-	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return z
-}}
+// encoding is a pool of gzip writers with one level. The writers are shared, because each takes a megabyte.
+type encoding struct {
+	level   int
+	writers sync.Pool
+}
+
+var (
+	compressed   = &encoding{level: gzip.BestSpeed}
+	uncompressed = &encoding{level: gzip.NoCompression}
+)
+
+// member returns a text as a gzip member with an extra field.
+func (e *encoding) member(text, extra []byte) []byte {
+	z, ok := e.writers.Get().(*gzip.Writer)
+	if !ok {
+		z, _ = gzip.NewWriterLevel(nil, e.level) // the level is valid
+	}
+	defer e.writers.Put(z)
+	var out bytes.Buffer
+	z.Reset(&out)
+	z.Extra = extra
+	_, _ = z.Write(text) // a buffer does not fail
+	_ = z.Close()
+	return out.Bytes()
+}
 
 // encode returns the block as a gzip member.
 //
 //nolint:gosec // blockSize and maxSpans bound the sizes
-func (b *block) encode(id string) []byte {
+func (b *block) encode(id string, e *encoding) []byte {
 	le := binary.LittleEndian
 	extra := append([]byte("Y2\x00\x00"), id...)
 	extra = le.AppendUint32(extra, 0) // The member size is filled in below.
@@ -159,15 +180,9 @@ func (b *block) encode(id string) []byte {
 	}
 	le.PutUint16(extra[2:], uint16(len(extra)-4))
 
-	var out bytes.Buffer
-	z := compressors.Get().(*gzip.Writer)
-	defer compressors.Put(z)
-	z.Reset(&out)
-	z.Extra = extra
-	_, _ = z.Write(b.text) // a buffer does not fail
-	_ = z.Close()
-	le.PutUint32(out.Bytes()[sizeAt:], uint32(out.Len()))
-	return out.Bytes()
+	member := e.member(b.text, extra)
+	le.PutUint32(member[sizeAt:], uint32(len(member)))
+	return member
 }
 
 // header describes a stored block.

@@ -20,4 +20,6 @@
 // Each gzip member is a block of at most blockSize bytes of text. Its header contains the run ID, the Position of the
 // first byte, and the streams and times of the lines. Readers skip blocks without decompressing them, and detect
 // missing output by comparing positions.
+//
+// While a job prints far more than the limit, its newest blocks are stored without compression, which gzip allows too.
 package output

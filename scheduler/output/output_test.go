@@ -281,6 +281,35 @@ func TestSlowOutput(t *testing.T) {
 	}
 }
 
+func TestFloodIsCompressedWhenItEnds(t *testing.T) {
+	const limit, lastLine = 1 << 20, 299_999
+	dir := t.TempDir()
+	sizes := func() (text, stored int) {
+		for _, path := range files(dir) {
+			plain, size := gunzip(t, path)
+			text, stored = text+len(plain), stored+size
+		}
+		return text, stored
+	}
+	s := open(t, dir, limit)
+	w := s.Create("job", runID(1))
+	for first := 0; first <= lastLine; first += 2000 {
+		lines := strings.TrimSuffix(numbered(first, first+1999), "\n")
+		w.Record(uint64(first), run.Batch{Stream: run.StdoutName, Text: []byte(lines)}, false)
+	}
+	during := s.text(t, runID(1))
+	require.True(t, strings.HasSuffix(during, numbered(lastLine-30_000, lastLine)), "the end should be readable during the run")
+	text, stored := sizes()
+	require.Greater(t, stored, text/2, "bytes during the run, while the end is not compressed")
+	assert.Less(t, stored, limit, "bytes during the run")
+
+	w.Close()
+	s.Resume("job", runID(1)).Finish(true) // as after an upgrade in place
+	text, stored = sizes()
+	assert.Less(t, stored, text/3, "bytes after the run")
+	assert.Equal(t, during, s.text(t, runID(1)), "text after the run")
+}
+
 // After a crash at any byte of a block, the earlier blocks can be read, and the run continues.
 func TestResumeAfterACrash(t *testing.T) {
 	dir := t.TempDir()
@@ -407,8 +436,8 @@ func FuzzRead(f *testing.F) {
 	var b block
 	b.add(Position{}, run.Batch{Text: []byte("one")}, false)
 	b.add(Position{Line: 1}, run.Batch{Stream: run.StderrName, Text: []byte("two"), At: 5}, true)
-	f.Add(bytes.Repeat(b.encode(runID(1)), 2), int64(0))
-	f.Add(b.encode(runID(1))[:70], int64(-1))
+	f.Add(bytes.Repeat(b.encode(runID(1), compressed), 2), int64(0))
+	f.Add(b.encode(runID(1), compressed)[:70], int64(-1))
 	f.Fuzz(func(t *testing.T, data []byte, hint int64) {
 		file := bytes.NewReader(data)
 		find(file, runID(1))

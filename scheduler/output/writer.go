@@ -19,6 +19,8 @@ const (
 	smallBlock = 8 << 10
 	// tailParts is the number of parts that store the end of a long output. Together they use half of the limit.
 	tailParts = 4
+	// maxDeferred is the highest limit with which compression is deferred. It bounds the work at the end of a run.
+	maxDeferred = 128 << 20
 )
 
 // Writer stores the output of one run. It is safe for concurrent use. It never returns an error: output that cannot
@@ -45,6 +47,8 @@ type part struct {
 	number int
 	text   int64 // bytes
 	blocks int64 // in the file
+
+	hasUncompressed bool // see Writer.defersCompression
 }
 
 // Create returns the Writer for a new run, or nil if the run's output cannot be stored.
@@ -74,6 +78,7 @@ func (s *Store) Resume(job, id string) *Writer {
 				}
 				p.text += h.text
 				p.blocks++
+				p.hasUncompressed = p.hasUncompressed || h.size > h.text
 				whole = h.at + h.size
 			}
 			f.Close()
@@ -194,7 +199,11 @@ func (w *Writer) flush() {
 	if len(w.block.spans) == 0 {
 		return
 	}
-	if p := w.last(); w.appendBlock(w.paths().part(p.number)) {
+	p, e := w.last(), compressed
+	if w.defersCompression() {
+		p.hasUncompressed, e = true, uncompressed
+	}
+	if w.appendBlock(w.paths().part(p.number), e) {
 		p.blocks++
 	} else {
 		p.text -= int64(len(w.block.text))
@@ -203,10 +212,19 @@ func (w *Writer) flush() {
 	w.block.reset()
 }
 
+// defersCompression reports whether the buffered block is written uncompressed. If a job that has exceeded the limit
+// prints quickly, most of its blocks are soon removed, and compressing them would only slow the job down. Finish
+// compresses the blocks that remain.
+func (w *Writer) defersCompression() bool {
+	hasRemovedParts := len(w.parts) > 1 && w.parts[1].number > 1
+	printsQuickly := len(w.block.text) >= smallBlock
+	return hasRemovedParts && printsQuickly && w.limit <= maxDeferred
+}
+
 // appendBlock adds the block to a file, and reports whether that worked.
-func (w *Writer) appendBlock(path string) bool {
+func (w *Writer) appendBlock(path string, e *encoding) bool {
 	s := w.store
-	member := w.block.encode(w.id)
+	member := w.block.encode(w.id, e)
 	err := s.write(func() error { return s.append(path, member) })
 	w.stalled = w.stalled || errors.Is(err, stall.ErrStalled)
 	return err == nil
@@ -226,17 +244,22 @@ func (w *Writer) flushIdle() {
 func (w *Writer) finishPart() {
 	w.flush()
 	if p := w.last(); p.blocks > 1+p.text/smallBlock {
-		s := w.store
-		at := w.paths()
-		number := p.number
-		blocks := int64(0)
-		err := s.write(func() (err error) {
-			blocks, err = s.compact(at, number)
-			return err
-		})
-		if err == nil {
-			p.blocks = blocks
-		}
+		w.compact(p)
+	}
+}
+
+// compact merges and compresses the blocks of a part. After a failure, the part stays as it was.
+func (w *Writer) compact(p *part) {
+	s := w.store
+	at := w.paths()
+	number := p.number
+	blocks := int64(0)
+	err := s.write(func() (err error) {
+		blocks, err = s.compact(at, number)
+		return err
+	})
+	if err == nil {
+		p.blocks, p.hasUncompressed = blocks, false
 	}
 }
 
@@ -270,7 +293,7 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 	for b := range new(decoder).blocks(f, id, Cursor{}) {
 		for at, piece := range b.pieces {
 			if !merged.canAppend(end, at, len(piece.Text)) {
-				if err := s.append(to, merged.encode(id)); err != nil {
+				if err := s.append(to, merged.encode(id, compressed)); err != nil {
 					return 0, err
 				}
 				blocks++
@@ -282,7 +305,7 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 	if len(merged.spans) == 0 {
 		return 0, errors.New(from + " is damaged")
 	}
-	return blocks + 1, s.append(to, merged.encode(id))
+	return blocks + 1, s.append(to, merged.encode(id, compressed))
 }
 
 // Finish stores the rest of the output of a run that has ended.
@@ -297,11 +320,16 @@ func (w *Writer) Finish(success bool) {
 		short := len(w.parts) == 1 && w.text <= shortOutput && !w.stalled
 		if short && w.last().blocks == 0 {
 			if len(w.block.spans) > 0 {
-				w.appendBlock(p.dailyFile(suffix))
+				w.appendBlock(p.dailyFile(suffix), compressed)
 			}
 			return
 		}
 		w.finishPart()
+		for i := range w.parts {
+			if w.parts[i].hasUncompressed {
+				w.compact(&w.parts[i])
+			}
+		}
 		single := short && w.last().blocks == 1
 		_ = s.write(func() error {
 			// Readers look for the files in the order in which they are replaced here.
