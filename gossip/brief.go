@@ -254,14 +254,17 @@ var ErrImpostor = errors.New("it has the data of another node")
 // not concern are not notified.
 //
 // A change of one worker concerns its whole pool. The first few such changes are announced at once. While many workers
-// keep changing, as after an apply, the others hear of them only at the pace of a link.
+// keep changing, as after an apply, the workers on the shortlist hear of them only at the pace of a link, and the
+// bystanders at their own pace.
 func (m *Manager) announceBriefings(ctx context.Context) {
-	poolPace := newPace(len(m.links()))
+	listedPace := newPace(len(m.links()))
+	var othersPace bystanderPace
 	for ctx.Err() == nil {
 		changed := m.table.changed()
 		peers := len(m.links())
-		resizePace(poolPace, peers)
-		postponed := m.announceChangedBriefings(sync.OnceValue(poolPace.Allow))
+		resizePace(listedPace, peers)
+		mayTellBystanders := func() bool { return othersPace.allow(time.Now(), peers) }
+		postponed := m.announceChangedBriefings(sync.OnceValue(listedPace.Allow), sync.OnceValue(mayTellBystanders))
 		_ = timing.Sleep(ctx, paceGap(peers))
 		if postponed {
 			continue
@@ -273,8 +276,9 @@ func (m *Manager) announceBriefings(ctx context.Context) {
 	}
 }
 
-// announceChangedBriefings reports whether it has left out a change of a pool, because mayAnnouncePool returned false.
-func (m *Manager) announceChangedBriefings(mayAnnouncePool func() bool) (postponed bool) {
+// announceChangedBriefings reports whether it has left out a change of a pool, because the function for that kind of
+// worker returned false.
+func (m *Manager) announceChangedBriefings(mayTellListed, mayTellBystanders func() bool) (postponed bool) {
 	for _, l := range m.links() {
 		if !l.toConfined() {
 			continue
@@ -288,11 +292,16 @@ func (m *Manager) announceChangedBriefings(mayAnnouncePool func() bool) (postpon
 		next, fetched := m.briefingOver(s), c.fetched
 		c.briefing.Unlock()
 		l.setBystander(s, next.brief.Bystander)
+		mayAnnouncePool := mayTellListed
+		if next.brief.Bystander {
+			mayAnnouncePool = mayTellBystanders
+		}
 
 		switch {
 		case !next.equalsApartFromPool(fetched):
 			m.announcer.to(l.instance(), next.state.Version)
 		case next.pool.sum == fetched.pool.sum:
+		case s.announced.Load(): // The worker is about to fetch the newest pool.
 		case mayAnnouncePool():
 			m.announcer.to(l.instance(), next.state.Version)
 		default:

@@ -150,5 +150,5 @@
 //	brief.go                  the part of a voter's state that a confined worker receives
 //	pool.go                   the other workers that a confined worker must know, and changes to that list
 //	shortlist.go              which of those workers currently affect who owns a job
-//	bystander.go              fewer pings and polls for the other workers
+//	bystander.go              fewer pings, polls and announcements for the other workers
 package gossip

@@ -55,6 +55,9 @@ func (s *session) limits() timeouts {
 		t.pong = max(t.pong, patientPong)
 		t.request = max(t.request, patientRequest)
 	}
+	if s.ofBystander() {
+		t.request = max(t.request, bystanderRequest)
+	}
 	return t
 }
 
@@ -130,7 +133,11 @@ func (s *session) keepAlives() {
 func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, waited time.Duration) {
 	limits := s.limits()
 	heard := s.frames.lastRead.Load()
-	for ; !answered.Load() && !s.over(); waited += recheckAfter {
+	pause := recheckAfter
+	if s.ofBystander() {
+		pause = bystanderRecheckAfter
+	}
+	for ; !answered.Load() && !s.over(); waited += pause {
 		if latest := s.frames.lastRead.Load(); latest != heard {
 			heard = latest
 			waited = 0
@@ -140,7 +147,7 @@ func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, waited tim
 		} else if waited > limits.pong {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}
-		_ = timing.Sleep(s.ctx, recheckAfter)
+		_ = timing.Sleep(s.ctx, pause)
 		runtime.Gosched() // timers have priority over goroutines that wait for the network
 	}
 }

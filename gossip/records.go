@@ -83,7 +83,7 @@ func (m *Manager) reachableAmong(links []*link) []Member {
 // Ask sends body to the process with the given instance ID, and returns the answer of its Config.Serve. The error is
 // ErrUnreachable, or comes from Serve, the connection or ctx.
 //
-// A request times out after five seconds without progress, or later on a busy link. A slow peer can make a request last
+// A request times out after five seconds without progress, or later on a busy link or that of a bystander. A slow peer can make a request last
 // for minutes, so a caller that cannot wait must set a deadline.
 func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage) (json.RawMessage, error) {
 	if len(body) > MaxBody {

@@ -113,11 +113,18 @@ func serveRequest(stream *muxStream, answer func(*session, io.Reader) *response)
 	if s.requests.Acquire(t.ctx, 1) != nil {
 		return
 	}
-	defer s.requests.Release(1)
 	r := answer(s, t)
 	s.checkpoint.charge(r)
-	if err := writeMessage(t, r); err != nil {
+	err := writeMessage(t, r)
+	s.requests.Release(1)
+	if err != nil {
 		s.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
+		return
+	}
+	if s.duplex {
+		// A few seconds after one end has closed a stream, yamux resets it, which discards an answer that a busy peer has
+		// not read yet. So the peer closes the stream first, unless the request times out.
+		_, _ = t.Read(make([]byte, 1))
 	}
 }
 
