@@ -173,10 +173,17 @@ func (n *Node) resolveUncommitted(v version) {
 		return
 	case <-time.After(checkLimit + commitLimit):
 	}
+	isCommitted := func() bool { return n.state().Agreed.Version >= v.Version }
+	if n.cfg.NoVote() {
+		if !isCommitted() {
+			n.doubt.raise() // This node can only ask a voter, and a whole fleet must not do so at the pace of retry.Until.
+		}
+		return
+	}
 	ctx, cancel := context.WithDeadline(n.ctx, v.Deadline)
 	defer cancel()
 	retry.Until(ctx, func() bool {
-		if n.state().Agreed.Version >= v.Version {
+		if isCommitted() {
 			return true
 		}
 		_, err := n.updateHead(ctx, nil)

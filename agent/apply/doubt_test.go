@@ -69,3 +69,25 @@ func TestEachNewerCopyCausesOneRequest(t *testing.T) {
 		assert.EqualValues(t, 1, requestsAfter(head{Version: 1}), "requests after a copy that was never committed")
 	})
 }
+
+func TestWorkerAsksSlowlyAfterACheckWithoutACommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newDoubtingWorker(t)
+		w.connected.Store(true)
+		w.answers.Store(true)
+		<-time.After(time.Hour)
+		checked := must(w.admit(w.next(w.key, time.Now(), nil)))
+		w.answers.Store(false)
+		w.requests.Store(0)
+
+		w.spawn(func() { w.resolveUncommitted(checked) })
+		<-time.After(checkLimit + commitLimit + time.Minute)
+		assert.InDelta(t, 8, w.requests.Load(), 3, "requests to a busy voter within a minute")
+
+		w.answers.Store(true)
+		<-time.After(askMax)
+		w.requests.Store(0)
+		<-time.After(time.Hour)
+		assert.Zero(t, w.requests.Load(), "requests after an answer")
+	})
+}
