@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -72,13 +73,19 @@ func within[T any](limit time.Duration, path string, f func() (T, error)) (T, er
 		defer close(ended)
 		value, err = f()
 	}()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case <-ended:
-		return value, err
-	case <-timer.C:
-		blocked.Store(path, ended)
-		return none, timeout
+	// A ticker drops the ticks that this process misses while it is frozen or waits for a processor. That time says
+	// nothing about the file.
+	const ticks = 10
+	ticker := time.NewTicker(limit / ticks)
+	defer ticker.Stop()
+	for range ticks {
+		select {
+		case <-ended:
+			return value, err
+		case <-ticker.C:
+			runtime.Gosched() // Timers take precedence over f if it is waiting for a processor.
+		}
 	}
+	blocked.Store(path, ended)
+	return none, timeout
 }
