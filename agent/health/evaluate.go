@@ -51,6 +51,9 @@ func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
 		e.results.SwitchedOff = e.Definition.SwitchedOff && !e.isDisabledByHost()
 		v = explain(e.subject())
 		e.wakeForSchedule()
+		for _, c := range v.conditions {
+			e.wakeAt(c.AlertAt.Time)
+		}
 	}
 	if timeline.Limits != nil {
 		v.Limits, v.LimitState = e.evaluateLimits()
@@ -159,7 +162,7 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 	if dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
 		return true
 	}
-	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() || c.isDelayed() }
+	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() }
 	return e.results.Misdated || slices.ContainsFunc(conditions, isTransient)
 }
 
