@@ -43,6 +43,9 @@ const rackCount = 5
 // patience is how long the fleet may take to reach a state.
 const patience = 10 * time.Minute
 
+// pollEvery is how often the benchmark asks for the state of the fleet. Each answer adds to the CPU time of a voter.
+const pollEvery = 3 * time.Second
+
 // tagOf returns the tag of the worker with a number.
 func tagOf(worker int) string {
 	return []string{"web", "web", "web", "db", "batch"}[worker/rackCount%5]
@@ -215,7 +218,7 @@ func (f *fleet) awaitAgreement(absent int) {
 	}
 	for _, n := range f.voters {
 		if n.Running() {
-			testutil.Within(patience, testutil.Every(time.Second)).Eventually(f.b, "agreement", func() error { return agrees(n) })
+			testutil.Within(patience, testutil.Every(pollEvery)).Eventually(f.b, "agreement", func() error { return agrees(n) })
 		}
 	}
 }

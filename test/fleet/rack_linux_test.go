@@ -94,14 +94,15 @@ func newAgent(host string) (*agent.Agent, error) {
 	return retrier.agent, err
 }
 
-// reloadRetrier reads the log of an agent, and reloads the agent a while after it could not read a file in time. That happens
-// only because the agents of a rack wait for the same processors.
+// reloadRetrier reads the log of an agent, and repeats each failed reload. A real agent does that at its next check of
+// the files, which an agent with a Machine omits.
 type reloadRetrier struct{ agent *agent.Agent }
 
-const reloadAfter = 10 * time.Second
+// reloadAfter is the average time until that check.
+const reloadAfter = 30 * time.Second
 
 func (r *reloadRetrier) Write(log []byte) (int, error) {
-	if bytes.Contains(log, []byte("could not be read within")) {
+	if bytes.Contains(log, []byte("reload failed")) {
 		time.AfterFunc(reloadAfter, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
 	}
 	return len(log), nil
