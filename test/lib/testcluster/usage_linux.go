@@ -60,7 +60,8 @@ func (n *Node) StopWithoutCopies() {
 }
 
 // DiskWrites returns how many bytes the running agent has sent to disks, in whole pages. The file system's own journal
-// is not included.
+// is not included. If the kernel caches a file in large folios, as ext4 can, it counts the whole folio of up to 2 MiB for
+// each write that dirties one, although only the changed blocks reach the disk. The result is then too high.
 func (n *Node) DiskWrites() int64 {
 	n.tb.Helper()
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", n.PID()))
