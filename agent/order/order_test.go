@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -74,7 +75,7 @@ func TestEarlierFiringsAreDismissedOnlyAfterARepair(t *testing.T) {
 func TestRightsAreCheckedBeforeEachStart(t *testing.T) {
 	play(t, func(w *world) {
 		w.repair(w.failures("a", 1, 2, 3))
-		time.Sleep(runTime / 2)
+		synctest.Sleep(runTime / 2)
 		w.change(func() { w.denied = errors.New("the token is gone") })
 		assert.Contains(w.t, w.results(), "a 3 not-tried", "results")
 		assert.Equal(w.t, []string{"a 1"}, w.started(), "starts")
@@ -84,12 +85,12 @@ func TestRightsAreCheckedBeforeEachStart(t *testing.T) {
 func TestStopEndsOnlyTheSelectedJobsForGood(t *testing.T) {
 	play(t, func(w *world) {
 		w.repair(w.failures("a", 1, 2, 3), w.failures("b", 1, 2, 3))
-		time.Sleep(duringSecondRun)
+		synctest.Sleep(duringSecondRun)
 		assert.Equal(w.t, api.OrderStopped, w.ask(peer.OrderQuery{Patterns: []string{"a"}, Stop: true, By: author}).State, "state of a")
 		w.restartAfter(time.Minute)
 		assert.ElementsMatch(w.t, []string{"a 1 repaired", "a 2 left", "a 3 not-tried", "b 1 repaired", "b 2 repaired", "b 3 repaired"}, w.results())
 		assert.NotContains(w.t, w.started(), "a 3", "starts")
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		assert.Empty(w.t, w.book.Problems(), "A person has stopped the work.")
 	})
 }
@@ -97,7 +98,7 @@ func TestStopEndsOnlyTheSelectedJobsForGood(t *testing.T) {
 func TestLimitedTokenSeesAndStopsOnlyItsJobs(t *testing.T) {
 	play(t, func(w *world) {
 		w.repair(w.failures("a", 1, 2), w.failures("b", 1, 2))
-		time.Sleep(runTime / 2)
+		synctest.Sleep(runTime / 2)
 		seen := w.ask(peer.OrderQuery{Only: "a", Stop: true, By: "a token"})
 		assert.Equal(w.t, []string{"a"}, seen.Jobs, "jobs")
 		assert.Equal(w.t, []api.OrderResult{
@@ -131,7 +132,7 @@ func TestRestartContinuesOrGivesUp(t *testing.T) {
 				work := days("a", 1, 2, 3)
 				work.Parameters = map[string]string{"KEY": "hunter2"}
 				w.accept(api.OrderRequest{Kind: api.OrderBackfill, Again: c.again, Work: []api.OrderWork{work}}, c.secrets...)
-				time.Sleep(duringSecondRun)
+				synctest.Sleep(duringSecondRun)
 				w.restartAfter(c.absence)
 				if c.advice == "" {
 					assert.Equal(w.t, []string{"a 1 succeeded", "a 2 succeeded", "a 3 succeeded"}, w.results(), "results")
@@ -166,7 +167,7 @@ func TestLongOrderContinuesAfterAShortAbsence(t *testing.T) {
 	play(t, func(w *world) {
 		w.isLocked = true
 		w.repair(w.failures("a", 1))
-		time.Sleep(50 * time.Minute)
+		synctest.Sleep(50 * time.Minute)
 		w.restartAfter(30 * time.Minute)
 		w.change(func() { w.isLocked = false })
 		assert.Equal(w.t, []string{"a 1 repaired"}, w.results(), "results")
@@ -190,10 +191,10 @@ func TestLeftWorkIsReportedUnlessItsAuthorHasSeenIt(t *testing.T) {
 			w.repair(w.failures("a", 1))
 			w.ask(peer.OrderQuery{By: reader, Wait: time.Minute})
 			assert.Empty(w.t, w.book.Problems(), "problems while the author may still ask")
-			time.Sleep(reportDelay)
+			synctest.Sleep(reportDelay)
 			assert.Len(w.t, w.book.Problems(), problems, "problems after the %s has seen the end", reader)
 
-			time.Sleep(keptFor + time.Minute)
+			synctest.Sleep(keptFor + time.Minute)
 			assert.Empty(w.t, w.book.Problems(), "problems after an hour")
 			assert.Len(w.t, w.db.LocalKV.All(), 1, "stored values, of which one is the time of presence")
 		})
@@ -234,7 +235,7 @@ func TestWaitBehindAStuckRunIsLimited(t *testing.T) {
 				work = w.failures("a", 1, 2)
 			}
 			w.accept(api.OrderRequest{Kind: kind, Work: []api.OrderWork{work}})
-			time.Sleep(2 * quietWait)
+			synctest.Sleep(2 * quietWait)
 			assert.Len(w.t, w.ask(peer.OrderQuery{}).Waiting, 1, "waiting jobs of a %s", kind)
 			assert.Contains(w.t, w.results(), "a 1 left", "results of a %s", kind)
 			assert.WithinDuration(w.t, began.Add(limit), time.Now(), 2*time.Second, "end of a %s", kind)

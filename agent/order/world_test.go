@@ -62,7 +62,7 @@ func (w *world) boot() {
 
 func (w *world) restartAfter(absence time.Duration) {
 	w.book.Stop()
-	time.Sleep(absence)
+	synctest.Sleep(absence)
 	w.boot()
 }
 

@@ -4,6 +4,8 @@ package main
 const notifyByFile = "{notify: {fromFile: /etc/yacron2/notify-url}}"
 
 // jobExamples has one line of YAML for each key of a job, as it would be written in the job. TestJobExamples loads them.
+//
+//nolint:gosec // The examples have no real credentials.
 var jobExamples = map[string]string{
 	"name":        "name: backup",
 	"forEach":     "forEach: {REGION: [eu, us]}",

@@ -63,7 +63,8 @@ func TestJobExamples(t *testing.T) {
 	require.NoError(t, os.WriteFile("app.env", []byte("LANG=C.UTF-8\n"), 0o600))
 	for path, example := range jobExamples {
 		t.Run(path, func(t *testing.T) {
-			assert.True(t, strings.Contains(page, "### `"+path+"`"), "the reference should have this key")
+			isListed := strings.Contains(page, "### `"+path+"`") // A failure of assert.Contains would print the whole page.
+			assert.True(t, isListed, "the reference should have this key")
 			for key := range strings.SplitSeq(path, ".") {
 				assert.Contains(t, example, key+": ", "the example should set the key")
 			}
