@@ -39,7 +39,8 @@ func TestSignalsToABackfill(t *testing.T) {
 				return strings.Join(strings.Fields(string(data)), " ")
 			}
 
-			cmd := exec.CommandContext(t.Context(), testcluster.Binary(t), "run", "j", "-from", "2020-01-01", "-to", "2020-01-03", "-address", n.API())
+			cmd := exec.CommandContext(t.Context(), "env", "--default-signal", // The tests may run under nohup.
+				testcluster.Binary(t), "run", "j", "-from", "2020-01-01", "-to", "2020-01-03", "-address", n.API())
 			require.NoError(t, cmd.Start())
 			testutil.Await(t, "the first run", func() bool { return days() != "" })
 			require.NoError(t, cmd.Process.Signal(signal))
