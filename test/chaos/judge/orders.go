@@ -12,11 +12,13 @@ type Order struct {
 	IsGone bool `json:",omitempty"`
 }
 
-// lostOrder checks that each order is carried out to its end, even if its agent is killed meanwhile.
+// lostOrder checks that each order is carried out to its end, even if its agent is killed meanwhile. An order may still
+// be waiting for a reason that it names, because that wait can outlast a short run of the checker.
 func lostOrder(e *Evidence) Verdict {
 	var v Verdict
 	for _, o := range e.Orders {
-		if o.IsGone && e.Setup.Volatile {
+		isWaiting := !o.IsGone && o.Last.State == api.OrderRunning && len(o.Last.Waiting) > 0
+		if isWaiting || o.IsGone && e.Setup.Volatile {
 			continue
 		}
 		v.Cases++
