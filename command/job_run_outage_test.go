@@ -46,7 +46,7 @@ type outage struct {
 	// stalls makes the first stream of the run's output fall silent after its first line.
 	stalls bool
 	// newRuns replaces the runs on a that appear after the outage. They are in progress when the command first sees them.
-	// The Key ownKey stands for the key of the command's request.
+	// If a run has the key ownKey, it is shown with the key of the command's request.
 	newRuns []api.Run
 
 	mu      sync.Mutex

@@ -183,9 +183,10 @@ func (h *orderRoutes) stop(w response, r *http.Request) error {
 // ask passes a request about one order to the node in the parameter node.
 func (h *orderRoutes) ask(r *http.Request, stop bool) (api.Order, error) {
 	q, err := orderQuery(r)
-	if q.Stop = stop; err != nil {
+	if err != nil {
 		return api.Order{}, err
 	}
+	q.Stop = stop
 	var orders []api.Order
 	if node := h.local.otherNode(r); node == "" {
 		ctx, cancel := context.WithTimeout(r.Context(), 2*startLimit)

@@ -72,7 +72,9 @@ func (h *orderRequests) Permit(author *order.Author, job *scheduler.JobStatus) e
 
 func (h *orderRequests) Start(ctx context.Context, author *order.Author, node string, q peer.RunRequest) (start api.Start, err error) {
 	job, exists := h.catalog.findOn(node, q.Job)
-	if node == "" && exists && job.Job.ClusterPolicy != election.EveryNode && h.local.Elects() && !h.local.UsesLease() && !h.local.Confined() {
+	canAskOwners := h.local.Elects() && !h.local.UsesLease() && !h.local.Confined()
+	hasOneOwner := exists && job.Job.ClusterPolicy != election.EveryNode
+	if node == "" && canAskOwners && hasOneOwner {
 		node = api.OwnerNode
 	}
 	if q.With, err = h.startableTogether(ctx, node, q); err == nil {

@@ -111,7 +111,8 @@ func (b *Book) Start() {
 		if o.hasEnded() {
 			continue
 		}
-		if o.end.GivenUp = whyNotContinued(o, time.Since(b.lastPresent)); o.end.GivenUp == "" {
+		o.end.GivenUp = whyNotContinued(o, time.Since(b.lastPresent))
+		if o.end.GivenUp == "" {
 			b.cfg.Logger.Info("continuing an order", "order", o.ID, "kind", o.Kind)
 			b.workers.Go(func() { b.resume(o) })
 		}

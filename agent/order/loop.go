@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// repairedAtOnce is how many queues of a repair run side by side. Those of a backfill run in turn.
+	// repairedAtOnce is how many queues of a repair run side by side. A backfill runs one queue at a time.
 	repairedAtOnce = 16
 	// patience is how long the agent may be unable to start a firing, or to tell what has become of it.
 	patience = 3 * time.Minute
@@ -188,7 +188,8 @@ func (a *attempt) present(name string) (scheduler.JobStatus, bool) {
 
 func (a *attempt) interruption() outcome {
 	out := halt(api.ResultLeft, "interrupted")
-	if out.isInterruption = true; a.hasStarted {
+	out.isInterruption = true
+	if a.hasStarted {
 		out.Reason += "; the run continues"
 	}
 	return out
