@@ -74,12 +74,13 @@ func checkOrder(request *api.OrderRequest) error {
 			return err
 		}
 	}
+	hasRepairOptions := request.Lost || request.Paused || len(request.Dismissals) > 0
 	switch {
 	case !slices.Contains([]string{api.OrderRepair, api.OrderBackfill, api.OrderRounds}, request.Kind):
 		return badRequest("kind must be repair, backfill or rounds")
 	case firings == 0 || firings > api.MaxOrderFirings:
 		return badRequest("an order must have from 1 to 100,000 firings")
-	case isRepair && request.Again, !isRepair && (request.Lost || request.Paused || len(request.Dismissals) > 0):
+	case isRepair && request.Again, !isRepair && hasRepairOptions:
 		return badRequest("only a repair has lost, paused and dismissals, and only the other kinds have again")
 	}
 	return checkKey("id", request.ID)
@@ -95,7 +96,8 @@ func (h *orderRoutes) admit(author *order.Author, w *api.OrderWork) (job schedul
 			return job, errLimited
 		}
 		var exists bool
-		if job, exists = h.catalog.JobAsOf(name, w.Host, time.Now()); !exists { // A 404 would mean that the agent is too old.
+		job, exists = h.catalog.JobAsOf(name, w.Host, time.Now())
+		if !exists { // A 404 would mean that the agent is too old.
 			return job, conflict("no job " + quoteName(name) + " is known")
 		}
 		if err := cmp.Or(h.checkRights(author.Jobs, &job), h.catalog.admitOwnJob(author.Jobs, name)); err != nil {

@@ -77,7 +77,8 @@ func (h *orderRequests) Start(ctx context.Context, author *order.Author, node st
 	if node == "" && canAskOwners && hasOneOwner {
 		node = api.OwnerNode
 	}
-	if q.With, err = h.startableTogether(ctx, node, q); err == nil {
+	q.With, err = h.startableTogether(ctx, node, q)
+	if err == nil {
 		start, err = h.dispatch(ctx, *author, node, q, 0)
 	}
 	if start.State == api.StartFailed && start.Reason == scheduler.ErrStopping.Error() { // A different node gives this refusal no code.

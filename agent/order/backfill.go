@@ -131,7 +131,7 @@ func hasRun(err error) bool {
 	return ok && refusal.Code == api.CodeRan
 }
 
-// forbidWait lets a backfill outlast a scheduled run. It is short, because scripts expect an end even if that run is stuck.
+// forbidWait is how long a backfill waits for the end of a scheduled run. It is short, so that a stuck run cannot block a script.
 const forbidWait = 30 * time.Second
 
 // backfillTurn limits how long the firings of a backfill wait for the other runs of a job with Forbid or Replace.

@@ -173,7 +173,8 @@ func (a *attempt) findJob() (name string, exists bool) {
 	if a.work != nil && len(a.work.Steps) > 0 { // An edit may have moved the failed step to a different chain.
 		name = a.work.Steps[0]
 	}
-	if a.job, exists = a.present(name); exists {
+	a.job, exists = a.present(name)
+	if exists {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.busy[a.worker] = a.job.Job.Name
@@ -253,7 +254,9 @@ func (a *attempt) start(ctx context.Context, q peer.RunRequest) (api.Start, erro
 		err = &Unconfirmed{start.Reason}
 	}
 	if err == nil && (start.RunID != "" || start.State != api.StartFailed) {
-		a.hasStarted, a.pause, a.watched = true, 0, runRef{q.Job, start.RunID, start.Node}
+		a.hasStarted = true
+		a.pause = 0
+		a.watched = runRef{q.Job, start.RunID, start.Node}
 		a.progress()
 	}
 	return start, err

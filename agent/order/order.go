@@ -170,7 +170,8 @@ func join(a, b history.Span) history.Span {
 // label completes the result of the task at an index.
 func (q *queue) label(result api.OrderResult, index int) api.OrderResult {
 	t := &q.tasks[index]
-	result.Job, result.Host, result.Firing, result.IsDismissal = q.job, q.host, t.Firing, t.dismissal != nil
+	result.Job, result.Host, result.Firing = q.job, q.host, t.Firing
+	result.IsDismissal = t.dismissal != nil
 	return result
 }
 

@@ -20,21 +20,21 @@ const roundPause = time.Second / 2
 // round runs one past round of a chain: it starts the first jobs, and waits until all jobs have ended.
 type round struct {
 	*attempt
-	isBegun  bool
 	before   api.Chain  // the round before the first start
 	unasked  []api.Step // the first jobs that remain to be started
 	previous api.Chain  // the round at the last look after the starts
-	began    time.Time
+	began    time.Time  // zero until prepare has read the round
 }
 
 func (r *round) advance(ctx context.Context) outcome {
-	if r.isBegun && len(r.unasked) == 0 {
-		return r.await(ctx)
-	}
-	if !r.isBegun {
-		if out := r.prepare(ctx); !r.isBegun {
+	if r.began.IsZero() {
+		out := r.prepare(ctx)
+		if r.began.IsZero() {
 			return out
 		}
+	}
+	if len(r.unasked) == 0 {
+		return r.await(ctx)
 	}
 	return r.startNext(ctx)
 }
@@ -56,7 +56,8 @@ func (r *round) prepare(ctx context.Context) outcome {
 	case !r.order.Again && before.WouldStartPartly():
 		return goOn(api.ResultLeft, "the round has several first jobs and no records, so it starts only with -again")
 	}
-	r.isBegun, r.before, r.unasked, r.began = true, before, before.FirstJobs(), time.Now()
+	r.before, r.unasked = before, before.FirstJobs()
+	r.began = time.Now()
 	return outcome{}
 }
 
@@ -90,7 +91,9 @@ func (r *round) startNext(ctx context.Context) outcome {
 	case start.State == api.StartFailed:
 		return goOn(api.ResultLeft, first.Name+" did not start: "+start.Reason)
 	}
-	if r.unasked, r.pause = r.unasked[1:], 0; start.Together {
+	r.pause = 0
+	r.unasked = r.unasked[1:]
+	if start.Together {
 		r.unasked = nil
 	}
 	return outcome{}
